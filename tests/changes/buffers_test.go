@@ -19,7 +19,7 @@ func TestBuffersOfKilledRunsDoNotFillDisk(t *testing.T) {
 	buffers := t.TempDir()
 	const starts = 7
 	for i := range starts {
-		leaveBuffer(t, r.ledgers, buffers, "cron", fmt.Sprint("start", i%3), 1)
+		leaveBuffer(t, r.ledgers, buffers, "cron", fmt.Sprint("start", i%3), 1, unusable(r.server.URL))
 	}
 	used := int64(0)
 	err := filepath.WalkDir(buffers, func(path string, _ fs.DirEntry, err error) error {

@@ -24,6 +24,9 @@ func leaveBuffer(t *testing.T, ledgers, buffers, app, worker string, n int, flag
 	leaveBufferWith(t, harness.Program(t, "collector"), ledgers, buffers, app, worker, n, flags...)
 }
 
+// unusable returns the flag for a server's address with TLS, which the server lacks. To a worker that is an outage of its own server.
+func unusable(url string) string { return "--nats-url=" + strings.Replace(url, "nats://", "tls://", 1) }
+
 func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string, n int, flags ...string) {
 	t.Helper()
 	source := wire.NewRunID()
@@ -37,8 +40,11 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 	}
 	text := filepath.Join(t.TempDir(), "lines")
 	testutil.WriteFile(t, text, lines.String())
-	args := []string{program, "exec", "--nats-url", "nats://127.0.0.1:1", "--buffer-dir", buffers, "--app", app, "--worker", worker}
-	p := harness.Start(t, harness.Command{Name: worker, Args: append(append(args, flags...), "--", "sh", "-c", `cat "$0"; exec cat`, text)})
+	args := []string{program, "exec", "--buffer-dir", buffers, "--app", app, "--worker", worker}
+	p := harness.Start(t, harness.Command{
+		Name: worker, Env: []string{"LOGBRAID_NATS_URL=nats://127.0.0.1:1"},
+		Args: append(append(args, flags...), "--", "sh", "-c", `cat "$0"; exec cat`, text),
+	})
 	harness.Until(t, "the records in the buffer", func() bool { return bufferedRecords(buffers, p.Pid()) == n })
 	p.Kill()
 	// Remove the crash file, to simulate a worker that publishes directly. A killed relay would make the verdict unknown, as
@@ -90,13 +96,18 @@ func TestRenamedSuccessorDrainsBuffer(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		buffers := t.TempDir()
-		leaveBuffer(t, r.ledgers, buffers, "trials", "5ad1c03b7f21", 67)
-		leaveBuffer(t, r.ledgers, buffers, "other", "w1", 5, "--prefix", "yesterday")
+		leaveBuffer(t, r.ledgers, buffers, "trials", "5ad1c03b7f21", 67, unusable(r.server.URL))
+		leaveBuffer(t, r.ledgers, buffers, "other", "w1", 5, unusable(r.server.URL), "--prefix", "yesterday")
 		testutil.WriteFile(t, filepath.Join(buffers, "damaged-1.ring"), "no buffer")
-		said := runSuccessor(t, buffers, "trials", "9be4c27a0d55", 0, "LOGBRAID_NATS_URL="+r.server.URL)
+		said := runSuccessor(t, buffers, "trials", "9be4c27a0d55", 1, "LOGBRAID_NATS_URL="+r.server.URL)
 		if aside, _ := filepath.Glob(filepath.Join(buffers, "*.damaged")); len(aside) != 1 || !strings.Contains(said, "damaged") {
 			t.Errorf("the damaged one: %v\n%s", aside, said)
 		}
+		if strings.Count(said, "may be for another log") != 1 || !strings.Contains(said, "collector drain") {
+			t.Errorf("got %s, want one warning of the buffer with another prefix, and the command that sends it", said)
+		}
+		drain := []string{harness.Program(t, "collector"), "drain", "--nats-url", r.server.URL, "--prefix", "logs", buffers}
+		harness.Start(t, harness.Command{Name: "drain", Args: drain}).WaitOK()
 		w := r.worker("w1")
 		r.finish(w)
 	})
@@ -113,8 +124,8 @@ func TestUnauthorizedBufferIsKept(t *testing.T) {
 	as := func(user, password string) []string {
 		return []string{"LOGBRAID_NATS_URL=" + server.URL, "LOGBRAID_NATS_USER=" + user, "LOGBRAID_NATS_PASSWORD=" + password}
 	}
-	leaveBuffer(t, ledgers, buffers, "secret", "w1", 3)
-	leaveBuffer(t, ledgers, buffers, "trials", "w2", 3)
+	leaveBuffer(t, ledgers, buffers, "secret", "w1", 3, unusable(server.URL))
+	leaveBuffer(t, ledgers, buffers, "trials", "w2", 3, unusable(server.URL))
 	program := harness.Program(t, "collector")
 	collector := harness.Start(t, harness.Command{Name: "collector", Args: []string{program, "run", "--dir", dir}, Env: as("collector", "c")})
 	said := runSuccessor(t, buffers, "trials", "w3", 1, as("worker", "w")...)
