@@ -89,10 +89,12 @@ func TextEnd(s []byte, i int) int {
 		start := i
 		for i < len(s) {
 			next := &letterStarts[s[i]]
-			if next.size == 0 || i+next.size > len(s) || s[i+1] < next.low || s[i+1] > next.high || utf8.RuneStart(s[i+next.size-1]) {
+			end := i + next.size
+			isLetter := end > i && end <= len(s) && next.low <= s[i+1] && s[i+1] <= next.high && !utf8.RuneStart(s[end-1])
+			if !isLetter {
 				break
 			}
-			i += next.size
+			i = end
 		}
 		if i == start {
 			return i
