@@ -58,10 +58,12 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 			return frameLine
 		}
 		return unrelated
-	case !j.mayConfirm(line), len(j.rest) > j.maxBytes:
+	case len(j.rest) > j.maxBytes:
 		return unrelated
 	case j.beginsRecord(line, k):
 		j.confirmLooseText()
+		return unrelated
+	case !j.mayConfirm(line):
 		return unrelated
 	}
 	j.hasLooseText = true
@@ -81,12 +83,12 @@ func isAsyncioContext(line []byte) bool {
 // in a chain of tracebacks, in the text of a MyBatis error, or in an exception or Go frame that follows the entry directly.
 func (j *joiner) mayConfirm(line []byte) bool {
 	awaitsFrames := j.isTrace || j.hasMyBatisText
-	if j.takesText() || awaitsFrames || isBlank(line) {
+	if awaitsFrames || j.inException || isBlank(line) {
 		return true
 	}
 	followsEntry := isBlank(j.rest[j.confirmedLen:])
 	mayBeginTrace := isException(line) || isFunctionName(line)
-	return j.inException || followsEntry && mayBeginTrace
+	return followsEntry && mayBeginTrace || j.takesText()
 }
 
 // mayPrecedeGoFrame reports whether a line begins what debug.Stack returns, directly after the entry, or names the next function
@@ -144,16 +146,14 @@ func (j *joiner) ownsFrame(line []byte) bool {
 	if continuesChain || isGo || hasPrefix(line, "\tat ") { // a crash of Go or Java has a head
 		return true
 	}
-	return j.takesText() && !isTopLevelFrame(line)
+	return !isTopLevelFrame(line) && j.takesText()
 }
 
 // takesText reports whether the open block is an entry whose loose text is unlikely to be a print. That needs a file without
 // prints so far, and an error or an exception: a program that prints often begins with the warnings of its libraries.
 func (j *joiner) takesText() bool {
-	if !j.isEntry || j.hasRawOutput {
-		return false
-	}
-	return j.head.level >= record.Error || j.afterException
+	isFailure := j.head.level >= record.Error || j.afterException
+	return j.isEntry && isFailure && !j.hasPrints()
 }
 
 // confirmLooseText is called at the end of a block. If an entry takes text, it confirms the loose text, and the lines that have

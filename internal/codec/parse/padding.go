@@ -18,6 +18,9 @@ func (j *joiner) hasPaddedLevel(line []byte) bool {
 	if width == 0 || isSourceCode || j.readHead(line).level == 0 {
 		return false
 	}
+	if j.paddedLevelWidth == 0 {
+		j.paddedLevelWidth = j.skipped.readAll().paddedLevelWidth
+	}
 	isUsualWidth := width == len("ERROR") || width == len("CRITICAL")
 	afterHeading := hasSuffix(j.message, ":")
 	switch {
@@ -51,13 +54,17 @@ func (p *pipeline) trackTaskLabel(line []byte) bool {
 	if width == 0 {
 		return false
 	}
-	if width != p.taskLabelWidth && !p.joiner.mayBeListItem(line) {
+	j := &p.joiner
+	if j.taskLabelWidth == 0 {
+		j.taskLabelWidth = j.skipped.readAll().taskLabelWidth
+	}
+	if width != j.taskLabelWidth && !j.mayBeListItem(line) {
 		text := trimIndent(line[width:])
 		if string(text) == tracebackHeader || levelOfPartialLine(text) != 0 {
-			p.taskLabelWidth = width
+			j.taskLabelWidth = width
 		}
 	}
-	return width == p.taskLabelWidth
+	return width == j.taskLabelWidth
 }
 
 // trimLabelPadding removes the spaces before a task's label. Such a line resembles a frame, so it hides passwords as one does.

@@ -25,7 +25,6 @@ type pipeline struct {
 	linePreview              previewState
 	nestedBars               nestedBars
 	subpipelines             []*pipeline // one for each source whose lines come in envelopes
-	taskLabelWidth           int         // of srun's labels; 0 until a task has logged a line
 	source                   string      // of a subpipeline
 	depth                    int         // of a subpipeline
 }
@@ -235,7 +234,7 @@ func (p *pipeline) parseAndEmitBlock(b *block) {
 	}
 	var request accessLogEntry
 	if f := p.opts.fileParser; f != nil {
-		if f.passThrough(b) {
+		if f.joinsOnly || f.passThrough(b) {
 			return
 		}
 		request = f.completeHead(b)
