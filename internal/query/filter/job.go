@@ -29,8 +29,15 @@ func (jobOf JobResolver) AppendWithJob(dst, line []byte) []byte {
 func (f Filter) OutputsJob() bool { return slices.Contains(f.outputFields, wire.JobField) }
 
 // UsesJob reports whether f needs its JobOf.
-func (f Filter) UsesJob() bool {
-	return slices.Contains(slices.Concat(f.Expr.Fields(), f.outputFields, f.RelatedFields), wire.JobField)
+func (f Filter) UsesJob() bool { return f.namesField(wire.JobField) }
+
+// UsesSeq reports whether f's matches or output fields may depend on the seq of a record.
+func (f Filter) UsesSeq() bool {
+	return f.namesField("seq") || len(f.Derived.computedFrom("seq")) > 1
+}
+
+func (f Filter) namesField(key string) bool {
+	return slices.Contains(slices.Concat(f.Expr.Fields(), f.outputFields, f.RelatedFields), key)
 }
 
 // RequiredJob returns the value that the job field must equal for e to hold, or "". e may be nil.
@@ -93,8 +100,11 @@ const JobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is 
 func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Scope == outcome.Job }
 
 // JobDurationFields returns [JobDurationKey] and the fields that d computes from it. d may be nil.
-func (d *DerivedFields) JobDurationFields() []string {
-	fields := []string{JobDurationKey}
+func (d *DerivedFields) JobDurationFields() []string { return d.computedFrom(JobDurationKey) }
+
+// computedFrom returns key and the fields that d computes from it. d may be nil.
+func (d *DerivedFields) computedFrom(key string) []string {
+	fields := []string{key}
 	if d == nil {
 		return fields
 	}

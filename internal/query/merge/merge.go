@@ -18,6 +18,7 @@ func Read(ctx context.Context, targets []source.Target, req source.Request, out 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	out.NewBatch = nil
+	req.MayOmitSeq = req.MayOmitSeq && !mayHaveExport(targets) // a record is matched with its export by its whole line
 	if !req.Unordered || req.Last != 0 || out.Wait != nil {
 		return byTime(ctx, targets, req, out)
 	}

@@ -62,6 +62,7 @@ func (l *Log) walkRelated(ctx context.Context, req Request, out source.Sink) err
 		return show(f)
 	}
 	req.Filter = related.Filter()
+	req.MayOmitSeq = false // the filter no longer names its fields
 	if err := l.walk(ctx, req, out); err != nil {
 		return err
 	}

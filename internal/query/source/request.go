@@ -39,6 +39,8 @@ type ReadOptions struct {
 	SkipZonesBelowLevel record.Level
 	// OmitMatchHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
 	OmitMatchHints bool
+	// MayOmitSeq lets a read for Last start near the end of another program's file. See Result.SeqIsRelative.
+	MayOmitSeq bool
 	// Answer, if set, gets the notes of the read.
 	Answer *Answer
 	// ImplicitJob means that the user has not named Job, and so asks only for what retention has left of it.

@@ -1,7 +1,9 @@
 package source
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -38,6 +40,9 @@ type Result struct {
 	RunScope string
 	// FromText means that the record was parsed from another program's text in this read; see [Result.IsExported].
 	FromText bool
+	// SeqIsRelative means that the read has not counted the records of another program's file from its start. A seq that the
+	// read has given to a record then only orders it; see [Result.ExportedLine].
+	SeqIsRelative bool
 
 	// Notice is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.
 	Notice string
@@ -52,6 +57,18 @@ type Result struct {
 // IsExported reports whether the record, whose trailer is tail, is from an export of another program's text. Its run and seq then do
 // not identify it: the run derives from a path, which may have had other texts.
 func (r *Result) IsExported(tail *jsonline.Trailer) bool { return !r.FromText && HasExternalRun(tail) }
+
+// ExportedLine returns Line without a relative seq, which would name another record in any other read.
+func (r *Result) ExportedLine() []byte {
+	if !r.SeqIsRelative {
+		return r.Line
+	}
+	if tail, ok := jsonline.ScanTrailer(r.Line); !ok || !HasExternalRun(&tail) {
+		return r.Line
+	}
+	line, _, _ := bytes.CutLast(r.Line, []byte(`,"seq":`))
+	return append(slices.Clip(line), '}')
+}
 
 // A Batch collects the matches in one range of the log. Several batches are filled concurrently, each by one goroutine.
 type Batch interface {

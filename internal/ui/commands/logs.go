@@ -120,6 +120,7 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 	req := l.request(problems)
 	req.Answer = &l.answer
 	req.Last = l.tail
+	req.MayOmitSeq = true
 	req.RetryFor = l.retry.parse(problems)
 	req.ContextRecords = l.contextRecords
 	if l.tail < 0 {

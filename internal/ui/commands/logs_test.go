@@ -344,6 +344,22 @@ func TestEachCommandReportsTypeMismatchOnce(t *testing.T) {
 	}
 }
 
+func TestTailOfALargeExternalLogOmitsOnlySeq(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	testutil.WriteFile(t, dir+"/shop.log", strings.Repeat("time=2020-03-10T10:00:00Z level=info msg=accepted\n", 2000))
+	for flags, wantEnd := range map[string]string{
+		"--json":        `"app":"file","worker":"shop.log","run":"[0-9a-f]+"}`,
+		"--csv":         `,info,,shop.log,accepted,,`,
+		"--columns seq": `2000`,
+	} {
+		code, stdout, stderr := runProgram(t, dir, nil, strings.Fields("logs shop.log --tail 1 "+flags)...)
+		if code != 0 || !regexp.MustCompile(wantEnd+"\n$").MatchString(stdout) {
+			t.Errorf("%s: exit code %d\n%s%s\nwant it to end in %s", flags, code, stdout, stderr, wantEnd)
+		}
+	}
+}
+
 // The reading commands take the files of other programs, and pipes.
 func TestReadCommandsAcceptExternalLogs(t *testing.T) {
 	t.Parallel()

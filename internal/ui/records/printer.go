@@ -107,6 +107,9 @@ func (pr *Printer) PrintResult(f reader.Result) error {
 			_ = pr.writeText(nil) // writing the record reports the error
 		}
 	}
+	if pr.json {
+		return pr.printRecord(f.ExportedLine())
+	}
 	return pr.printRecord(f.Line)
 }
 

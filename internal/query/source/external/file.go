@@ -69,6 +69,11 @@ func (r *externalReader) readFiles(ctx context.Context, path string) error {
 	}
 	all, done, err := listDistinct(path)
 	defer done()
+	if err == nil && len(all) > 0 {
+		if f, err := r.readTail(ctx, all[len(all)-1], len(all) > 1); f != nil {
+			return r.finishFile(f, err)
+		}
+	}
 	for i := 0; err == nil && i < len(all); i++ {
 		err = r.readFile(ctx, r.newFile(all[i], all[i].Path, 0))
 	}

@@ -1,6 +1,7 @@
 package external
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"time"
@@ -80,6 +81,14 @@ func (r *follower) readExisting(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if active := r.current.active; active != nil && len(active.prefix) > 0 {
+		if f, err := r.readTail(ctx, logfile.File{Path: r.path, ActiveHandle: active.handle}, len(r.backups) > 0); f != nil {
+			f.text, active.offset = active, f.bytesRead
+			r.current = followedFile{externalFile: f, active: active, grewAt: time.Now()}
+			r.runs++
+			return cmp.Or(err, r.flushCurrent())
+		}
+	}
 	for _, b := range r.backups {
 		if err := r.readFile(ctx, r.newFile(b.File, b.Path, 0)); err != nil {
 			return err
@@ -101,6 +110,11 @@ func (r *follower) begin(ctx context.Context, active *activeText) error {
 	if err := r.feedFirst(ctx, r.current.externalFile); err != nil {
 		return err
 	}
+	return r.flushCurrent()
+}
+
+// flushCurrent shows the records that wait for more lines of the current file.
+func (r *follower) flushCurrent() error {
 	r.current.parser.StopBuffering()
 	r.current.parser.Flush()
 	return r.err

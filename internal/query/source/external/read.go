@@ -19,8 +19,12 @@ const readSize = 64 << 10
 // An externalReader shows the records of one external source.
 type externalReader struct {
 	*emit.Emitter
+	out  source.Sink
 	tail *emit.TailBuffer
 	err  error // the first error from showing a record
+
+	matches       int  // how many the tail has got
+	seqIsRelative bool // the read has skipped the start of a file
 }
 
 // Read implements [source.Source].
@@ -28,9 +32,8 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 	if req.Resume != nil { // a parser has no positions
 		return source.ErrCannotResume
 	}
-	r := &externalReader{tail: emit.NewTailBuffer(req, 1, out.Show)}
-	out.Show = r.tail.Add
-	r.Emitter = emit.New(req, out)
+	r := &externalReader{out: out}
+	r.start(req)
 	var err error
 	if s.pipe != nil {
 		err = r.readPipe(ctx, s.pipe)
@@ -44,6 +47,21 @@ func (s Source) Read(ctx context.Context, req source.Request, out source.Sink) e
 		return err
 	}
 	return r.ShowFilterNotes(r.Matcher)
+}
+
+// start begins the read, and discards any records that are held.
+func (r *externalReader) start(req source.Request) {
+	r.tail = emit.NewTailBuffer(req, 1, r.out.Show)
+	r.matches, r.seqIsRelative = 0, false
+	out := r.out
+	out.Show = func(f source.Result) error {
+		if f.Match {
+			r.matches++
+		}
+		f.SeqIsRelative = r.seqIsRelative
+		return r.tail.Add(f)
+	}
+	r.Emitter = emit.New(req, out)
 }
 
 // flushHeld flushes the held records. It is called on reaching the current end of the input.

@@ -1,5 +1,5 @@
-// Package external implements [source.Source] for another program's log, in a file or a pipe. It is parsed as it is read, always
-// from the start. Each file becomes one run of a worker that is named after the file.
+// Package external implements [source.Source] for another program's log, in a file or a pipe. It is parsed as it is read, from
+// the start unless only a tail is wanted. Each file becomes one run of a worker that is named after the file.
 package external
 
 import (

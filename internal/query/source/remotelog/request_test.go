@@ -20,6 +20,7 @@ var staysWithReader = map[string]string{
 	"ImplicitJob":         "it travels in the call for the caveats",
 	"Unordered":           "it concerns the merge",
 	"OmitMatchHints":      "hints are a call of their own",
+	"MayOmitSeq":          "a page reads another program's file whole",
 	"Progress":            "it is called for the page's progress frames",
 	"Checker":             "it checks the records as they arrive",
 	"RetryFor":            "the reader retries",
