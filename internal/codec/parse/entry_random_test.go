@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,27 +39,46 @@ var (
 
 const uncaughtTraceback = tracebackHeader + "\n  File \"shop.py\", line 9, in <module>\n    main()\nKeyError: "
 
-// randomFile returns the text of a program that logs, prints and crashes. A log line follows each crash.
-func randomFile(random *rand.Rand) string {
-	pick := func(events []string) string { return events[random.IntN(len(events))] }
-	var events strings.Builder
+// randomEvents returns the output of a program that logs, prints and crashes. A log line follows each crash.
+func randomEvents(random *rand.Rand) (events []string) {
+	number := 0
+	add := func(choices []string) {
+		event := choices[random.IntN(len(choices))]
+		for strings.Contains(event, "@") {
+			number++
+			event = strings.Replace(event, "@", fmt.Sprint(number), 1)
+		}
+		events = append(events, event)
+	}
 	for range 30 {
 		switch random.IntN(10) {
 		case 0:
-			events.WriteString(pick(printedEvents))
+			add(printedEvents)
 		case 1:
-			events.WriteString(pick(crashEvents))
+			add(crashEvents)
 		}
-		events.WriteString(pick(loggedEvents))
+		add(loggedEvents)
 	}
-	var text strings.Builder
-	for i, piece := range strings.Split(events.String(), "@") {
-		if i > 0 {
-			fmt.Fprint(&text, i)
+	return events
+}
+
+// checkEntries checks that each warning and error before the file's first print is whole in one record.
+func checkEntries(t *testing.T, events []string, records []record.Record) {
+	t.Helper()
+	withoutSpace := func(text string) string { return strings.Join(strings.Fields(text), "") }
+	var texts []string
+	for _, r := range records {
+		texts = append(texts, withoutSpace(r.Msg+r.Stack))
+	}
+	for _, event := range events {
+		if strings.HasPrefix(event, "printed") {
+			return
 		}
-		text.WriteString(piece)
+		isEntry := strings.Contains(event, " WARNING ") || strings.Contains(event, " ERROR ")
+		if isEntry && !slices.ContainsFunc(texts, func(text string) bool { return strings.HasPrefix(text, withoutSpace(event)) }) {
+			t.Errorf("no record has all of:\n%s", event)
+		}
 	}
-	return text.String()
 }
 
 func randomCuts(random *rand.Rand, text string) (pieces []string) {
@@ -72,11 +92,12 @@ func randomCuts(random *rand.Rand, text string) (pieces []string) {
 }
 
 // forRandomFiles calls check with many files. It stops at the first that fails.
-func forRandomFiles(t *testing.T, check func(random *rand.Rand, text string)) {
+func forRandomFiles(t *testing.T, check func(random *rand.Rand, events []string, text string)) {
 	for i := range uint64(200) {
 		random := rand.New(rand.NewPCG(long.Seed(), i))
-		text := randomFile(random)
-		check(random, text)
+		events := randomEvents(random)
+		text := strings.Join(events, "")
+		check(random, events, text)
 		if t.Failed() {
 			t.Fatalf("TEST_SEED=%d, file %d:\n%s", long.Seed(), i, text)
 		}
@@ -84,7 +105,7 @@ func forRandomFiles(t *testing.T, check func(random *rand.Rand, text string)) {
 }
 
 func TestRecordsOfAFileDoNotDependOnItsReads(t *testing.T) {
-	forRandomFiles(t, func(random *rand.Rand, text string) {
+	forRandomFiles(t, func(random *rand.Rand, events []string, text string) {
 		want := parseFile(t, text, noon, len(text))
 		if err := checkText(text, want); err != nil {
 			t.Error(err)
@@ -95,6 +116,7 @@ func TestRecordsOfAFileDoNotDependOnItsReads(t *testing.T) {
 			f.Feed([]byte(piece))
 		}
 		f.End()
+		checkEntries(t, events, got)
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("got %s\nwant the records of a single read, %s", outline(got), outline(want))
 		}
@@ -103,7 +125,7 @@ func TestRecordsOfAFileDoNotDependOnItsReads(t *testing.T) {
 
 // A pause may split an event, but it loses no line and repeats none.
 func TestFollowerShowsEachLineOnce(t *testing.T) {
-	forRandomFiles(t, func(random *rand.Rand, text string) {
+	forRandomFiles(t, func(random *rand.Rand, _ []string, text string) {
 		var got []record.Record
 		f := newCollectingParser(t, noon, &got)
 		for _, piece := range randomCuts(random, text) {
@@ -120,14 +142,32 @@ func TestFollowerShowsEachLineOnce(t *testing.T) {
 	})
 }
 
+// A logger writes an entry at once, so a follower finds it whole.
+func TestFollowerKeepsEntriesWhole(t *testing.T) {
+	forRandomFiles(t, func(random *rand.Rand, events []string, _ string) {
+		var got []record.Record
+		f := newCollectingParser(t, noon, &got)
+		for _, event := range events {
+			f.Feed([]byte(event))
+			if random.IntN(3) == 0 {
+				f.Flush()
+			}
+		}
+		f.End()
+		checkEntries(t, events, got)
+	})
+}
+
 func TestFileHidesNoCrashAndNoLaterPrint(t *testing.T) {
-	forRandomFiles(t, func(_ *rand.Rand, text string) {
+	forRandomFiles(t, func(_ *rand.Rand, events []string, text string) {
 		for _, r := range parseFile(t, "hello\n"+infoEntry+text, noon, len(text)) {
 			if strings.Contains(r.Stack, "printed ") {
 				t.Errorf("%q has swallowed a print:\n%s", r.Msg, r.Stack)
 			}
 		}
-		for _, r := range parseFile(t, text, noon, len(text)) {
+		records := parseFile(t, text, noon, len(text))
+		checkEntries(t, events, records)
+		for _, r := range records {
 			if r.Level < record.Error && strings.Contains(r.Msg+r.Stack, "crash ") {
 				t.Errorf("%q hides a crash:\n%s", r.Msg, r.Stack)
 			}
