@@ -2,10 +2,14 @@ package parse
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func TestTextAroundATimeDoesNotChangeIt(t *testing.T) {
@@ -85,6 +89,43 @@ func TestNumberAfterUTCIsNoOffset(t *testing.T) {
 			if !r.Time.Equal(want) {
 				t.Errorf("%s as %s: got %v, want %v", line, way, r.Time, want)
 			}
+		}
+	}
+}
+
+func TestCutTimeOfDayFollowsItsGrammar(t *testing.T) {
+	grammar := regexp.MustCompile(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})\d*)?)?(?: ?([AP]M)\b)?(?: ?(Z|[+-]\d\d:?\d\d)\b)?`)
+	pieces := []string{":", ":07", ":59", ".", ",5", ".1234567891", "0", " ", " ", "PM", "Z", "+01", "-0330", "+01:00", "_", "x", "]"}
+	random := rand.New(rand.NewPCG(long.Seed(), 0))
+	for range 5000 {
+		text := []string{"1:05", "11:05", "11:05:36"}[random.IntN(3)]
+		for range random.IntN(5) {
+			text += pieces[random.IntN(len(pieces))]
+		}
+		m := grammar.FindStringSubmatch(text)
+		want := timeOfDay{hour: atoi(m[1]), minute: 5, second: atoi(m[3]), nanosecond: atoi((m[4] + "000000000")[:9]), offset: m[6]}
+		if m[5] == "PM" {
+			want.hour += 12
+		}
+		got, rest, _ := cutTimeOfDay([]byte(text))
+		got.abbreviation = ""
+		if got != want || string(rest) != text[len(m[0]):] {
+			t.Fatalf("%q: got %+v before %q, want %+v before %q", text, got, rest, want, text[len(m[0]):])
+		}
+	}
+}
+
+func TestCachedDateAndZoneDoNotOutliveTheirLines(t *testing.T) {
+	lines := []string{
+		`10.0.0.7 - - [22/Dec/2026:22:34:05 +0100] "GET / HTTP/1.1" 200 1`,
+		`10.0.0.81 - - [22/Dec/2026:22:34:06 +0100] "GET / HTTP/1.1" 200 1`,
+		`10.0.0.81 - - [23/Dec/2026:22:34:07 +0100] "GET / HTTP/1.1" 200 1`,
+		`10.0.0.7 - - [23/Dec/2026:22:34:08 -0500] "GET / HTTP/1.1" 200 1`,
+		`10.0.0.7 - - [23/Dec/2026:22:34:09] "GET / HTTP/1.1" 200 1`,
+	}
+	for i, r := range parseFile(t, strings.Join(lines, "\n"), noon, 7) {
+		if alone := parseFile(t, lines[i], noon, 7)[0]; !r.Time.Equal(alone.Time) {
+			t.Errorf("%s: got %v, want %v as in a file of its own", lines[i], r.Time, alone.Time)
 		}
 	}
 }
