@@ -15,7 +15,7 @@ type accessLogEntry struct {
 }
 
 func readAccessLogEntry(line []byte) (r accessLogEntry, ok bool) {
-	before, text, found := bytes.Cut(line, []byte(` "`))
+	before, text, found := cutAtQuote(line)
 	if !found || !precedesRequest(before) {
 		return r, false
 	}
@@ -40,7 +40,7 @@ func readAccessLogEntry(line []byte) (r accessLogEntry, ok bool) {
 
 // bracketsBeforeRequest returns the last brackets before a line's request, where an access log has its time, or nil.
 func bracketsBeforeRequest(line []byte) []byte {
-	before, _, _ := bytes.Cut(line, []byte(` "`))
+	before, _, _ := cutAtQuote(line)
 	if i := bytes.LastIndexByte(before, '['); i >= 0 {
 		return before[i:]
 	}
@@ -108,12 +108,12 @@ type httpRequest struct {
 }
 
 func readHTTPRequest(line []byte) (r httpRequest, ok bool) {
-	at := bytes.Index(line, []byte(" HTTP/"))
-	if at < 0 {
+	before, text, _ := cutAtQuote(line)
+	text, after, found := bytes.Cut(text, []byte(" HTTP/"))
+	if !found || !precedesRequest(before) || bytes.Contains(before, []byte(" HTTP/")) {
 		return r, false
 	}
-	before, text, _ := bytes.Cut(line[:at], []byte(` "`))
-	_, after, _ := bytes.Cut(line[at:], []byte(`" `))
+	_, after, _ = bytes.Cut(after, []byte(`" `))
 	r.method, text, _ = bytes.Cut(text, []byte(" "))
 	r.path, _, _ = bytes.Cut(text, []byte("?"))
 	status, after, _ := bytes.Cut(after, []byte(" "))
@@ -124,7 +124,18 @@ func readHTTPRequest(line []byte) (r httpRequest, ok bool) {
 	}
 	r.status, ok = parseUint(status)
 	hasStatus := ok && len(status) == 3
-	return r, hasStatus && isUpper(r.method) && precedesRequest(before)
+	return r, hasStatus && isUpper(r.method)
+}
+
+// cutAtQuote cuts a line at its first space that a quote follows. It looks for a quote first, which is faster than passing every space.
+func cutAtQuote(line []byte) (before, after []byte, found bool) {
+	quote := bytes.IndexByte(line, '"')
+	if quote < 0 {
+		return line, nil, false
+	}
+	from := max(0, quote-1)
+	before, after, found = bytes.Cut(line[from:], []byte(` "`))
+	return line[:from+len(before)], after, found
 }
 
 // precedesRequest reports whether text ends like the part of an access log line before the quoted request.

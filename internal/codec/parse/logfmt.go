@@ -17,6 +17,7 @@ func readLogfmt(line []byte) (h head, ok bool) {
 		p, rest, more := textline.CutPair(line)
 		if !more {
 			h.isLogfmt = h.level != 0 || pairs > 1 && len(rest) == 0
+			h.time, _ = textline.ParseTime(h.rawTime)
 			return h, h.isLogfmt
 		}
 		h.takePair(p)
@@ -24,14 +25,14 @@ func readLogfmt(line []byte) (h head, ok bool) {
 	}
 }
 
-// takePair fills an empty part of the head from p, and reports whether it did.
+// takePair fills an empty part of the head from p, and reports whether it did. It does not parse the time.
 func (h *head) takePair(p textline.Pair) bool {
 	switch slot := p.StandardKey(); {
 	case slot == "level" && h.level == 0:
 		h.level, _ = record.ParseLevel(unsafeString(p.Value()))
 		return h.level != 0
 	case slot == "time" && !h.hasTime && textline.ScanTime(p.Value()) > 0:
-		h.setTime(p.Value())
+		h.hasTime, h.rawTime = true, p.Value()
 		return true
 	case slot == "logger" && h.logger == nil:
 		h.logger = p.Value()

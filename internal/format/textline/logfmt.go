@@ -69,7 +69,11 @@ func CutPair(b []byte) (p Pair, rest []byte, ok bool) {
 			end++
 		}
 	}
-	return Pair{Key: b[:n], Raw: b[n+1 : end]}, bytes.TrimLeft(b[end:], " \t"), true
+	rest = b[end:]
+	for len(rest) > 0 && (rest[0] == ' ' || rest[0] == '\t') { // bytes.TrimLeft would take a tenth of the time to parse a line
+		rest = rest[1:]
+	}
+	return Pair{Key: b[:n], Raw: b[n+1 : end]}, rest, true
 }
 
 // isKeyByte reports whether c can be part of a key.

@@ -124,8 +124,9 @@ func newExternalParser(worker, run string, modTime func() time.Time, emit func(l
 	tail := wire.AppendTrailer(nil, record.Identity{App: source.ExternalApp, Worker: worker, Run: run})
 	var seq uint64
 	var buf []byte
-	return parse.NewFileParser(modTime, func(line []byte) {
-		fromText := !hasIdentity(line)
+	var parser *parse.FileParser
+	parser = parse.NewFileParser(modTime, func(line []byte) {
+		fromText := !parser.MayHaveIdentity() || !hasIdentity(line)
 		if fromText {
 			seq++
 			buf = wire.AppendSeqEnd(append(append(buf[:0], line[:len(line)-1]...), tail...), seq)
@@ -133,6 +134,7 @@ func newExternalParser(worker, run string, modTime func() time.Time, emit func(l
 		}
 		emit(line, fromText)
 	})
+	return parser
 }
 
 func hasIdentity(line []byte) bool {
