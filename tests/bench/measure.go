@@ -34,6 +34,7 @@ func measures() []Measure {
 		{"distance", "readers, a collector and a worker 1, 10 and 50 ms from NATS, beside Consume of nats.go", distance},
 		{"search", "\"logbraid logs\" beside grep, ripgrep, VictoriaLogs and tail, on 500 MB", search},
 		{"search-release", "searches and group-bys on 500 MB, beside -release", answersAgainstRelease},
+		{"external", "a tail of an nginx log of 300 MB beside one of 1 MB, and a count by level beside lnav", externalLogs},
 		{"paging", "how much of a 1 GB log the status page reads for its lines", paging},
 		{"remote", "questions over a page's URL beside its directory, on 500 MB, and what they cost the writer", remoteReading},
 		{"remote-release", "the reader's CPU time for questions by URL and by directory, on 500 MB, beside -release", remoteAgainstRelease},
