@@ -42,7 +42,7 @@ var historyEvents = []string{
 	errorEntry + "   INFO step\n",
 	errorEntry + strings.Repeat("# detail\n", 10),
 	errorEntry + "Error: giving up\n",
-	errorEntry + caughtTraceback + "app:ERROR:2026-12-22 10:00:08 step\n",
+	"2026-12-22 10:00:08 shop.Cart add\nSEVERE: 2026-12-22 10:00:08 no card\n",
 	"thread 'main' panicked at src/main.rs:2:5:\n" + infoEntry,
 	"2026-12-22T10:00:09Z " + tracebackHeader + "\n2026-12-22T10:00:09Z   File \"a.py\", line 5, in f\n2026-12-22T10:00:09Z KeyError: 7\n",
 }
