@@ -13,35 +13,50 @@ import (
 //
 // The sources of lines in envelopes are the exception, since each may have a trace in progress. See HasEnvelopes.
 
+// maxProbes bounds the lines that FindRecordStart parses. Some files have no line at which a FileParser can start.
+const maxProbes = 100
+
 // FindRecordStart returns the first line in text at which a FileParser can start, and its offset. The line is nil if there is none.
 // text may begin and end within a line.
 func FindRecordStart(text []byte) (line []byte, offset int) {
-	var prev []byte
+	mayBeAnnounced := true // by a colon at the end of the line before
+	linesSinceTrace, probes := 0, 0
 	for whole := range bytes.Lines(text) {
 		line = withoutColours(bytes.TrimRight(whole, "\r\n"))
-		mayBeAnnounced := offset < len(":\r\n") || hasSuffix(prev, ":")
-		if !mayBeAnnounced && hasSuffix(whole, "\n") && beginsRecordAnywhere(line) {
-			return line, offset
+		linesSinceTrace++
+		switch {
+		case isBlank(line), !hasSuffix(whole, "\n"):
+		case offset == 0, mayBeInTrace(line), beginsException(line):
+			linesSinceTrace = 0
+		case mayBeAnnounced, probes == maxProbes:
+		case linesSinceTrace > maxTextLines, hasLevelOrTime(line): // any other line, even JSON, may be the text of an exception
+			if isDatedRecord(line) {
+				return line, offset
+			}
+			probes++
 		}
-		prev = line
+		mayBeAnnounced = hasSuffix(line, ":") || offset == 0 && isBlank(line)
 		offset += len(whole)
 	}
 	return nil, 0
 }
 
-// beginsRecordAnywhere reports whether a line has a timestamp of its own, and cannot continue a record.
-func beginsRecordAnywhere(line []byte) bool {
-	if isBlank(line) || mayBeInTrace(line) || bytes.ContainsAny(line, "\x00\r\x1b") {
-		return false
-	}
+func hasLevelOrTime(line []byte) bool {
+	h := readFileLineHead(line)
+	return h.level != 0 || h.hasTime
+}
+
+// isDatedRecord reports whether a line has a timestamp of its own, and is in no envelope. A line that begins with a name and a colon
+// does not count, because it may be the exception after Python's frames, or the second line of java.util.logging.
+func isDatedRecord(line []byte) bool {
 	name := nameBeforeColon(line)
-	mayBeClass := len(name) > 0 && !jsonline.IsDigit(name[0])
+	beginsWithName := len(name) > 0 && !jsonline.IsDigit(name[0])
 	stamp, _ := cutStamp(line, true)
-	if mayBeClass || !stamp.IsZero() {
+	if beginsWithName || !stamp.IsZero() || bytes.ContainsAny(line, "\x00\r\x1b") {
 		return false
 	}
-	modTime := time.Now()
-	probe := NewFileParser(func() time.Time { return modTime }, func([]byte) {})
+	now := time.Now()
+	probe := NewFileParser(func() time.Time { return now }, func([]byte) {})
 	probe.Feed(line)
 	probe.End()
 	return probe.HasTimestamp() && !probe.HasEnvelopes()

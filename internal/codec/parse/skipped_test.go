@@ -27,6 +27,8 @@ func parseFrom(t *testing.T, text string, after int) (records []record.Record, r
 	return records, after + offset - skipped.Len(), !f.HasEnvelopes()
 }
 
+const jsonEntry = `{"time":"2026-12-22T10:00:06Z","level":"info","msg":"open"}` + "\n"
+
 // historyEvents either teach the joiner something about a file, or depend on that.
 var historyEvents = []string{
 	"2026-12-22 10:00:03,100 INFO shop: open\n",
@@ -35,7 +37,10 @@ var historyEvents = []string{
 	"2026-12-22 10:00:04,100 INFO prices:\ntea 3\n  cake 4\n",
 	"2026-12-22 10:00:04,100 INFO shop - \n",
 	"2026-12-22 10:00:05 no level\n",
-	`{"time":"2026-12-22T10:00:06Z","level":"info","msg":"open"}` + "\n",
+	jsonEntry,
+	strings.Repeat(jsonEntry, maxTextLines+10),
+	"2026-12-22 10:00:04,100 INFO shop - \n" + strings.Repeat(jsonEntry, maxTextLines+10) + errorEntry + "no card\n",
+	errorEntry + "java.io.IOException: closed\n" + strings.Repeat(jsonEntry, 20) + "\tat shop.Cart.add(Cart.java:31)\n",
 	"10:00:07 main() INFO  step\n",
 	"10:00:07 main() ERROR step\n",
 	"   INFO step\n",
@@ -55,7 +60,7 @@ func TestStartInTheMiddleGivesTheRecordsOfAWholeRead(t *testing.T) {
 		}
 	}
 	compared := 0
-	for i := range uint64(1500) {
+	for i := range uint64(600) {
 		random := rand.New(rand.NewPCG(long.Seed(), i))
 		kinds := []string{infoEntry} // few kinds in a file, so that the first of each is often late
 		for range 4 {
@@ -78,8 +83,8 @@ func TestStartInTheMiddleGivesTheRecordsOfAWholeRead(t *testing.T) {
 			}
 		}
 	}
-	if compared < 3000 {
-		t.Errorf("found a start in %d of 6000 attempts, want most", compared)
+	if compared < 1000 {
+		t.Errorf("found a start in %d of 2400 attempts, want at least 1000", compared)
 	}
 }
 

@@ -25,7 +25,7 @@ const (
 	traceback   = "Traceback (most recent call last):\n  File \"shop.py\", line 5, in order\n    pay()\nValueError: no card\n"
 	statement   = "[SQL: SELECT prize FROM cart]\n"
 
-	largeFileSize = 70 << 10 // a tail of such a file starts near its end
+	largeFileSize = 260 << 10 // a tail of such a file can start near its end, in any format
 )
 
 var seqPattern = regexp.MustCompile(`,"seq":\d+}$`)
@@ -51,7 +51,7 @@ func readWithoutSeqs(t *testing.T, req Request, paths ...string) (lines []string
 func randomText(random *rand.Rand, example string) string {
 	rare := []string{"printed\n", pythonError, pythonError + traceback, pythonError + traceback + statement, traceback, "\n"}
 	random.Shuffle(len(rare), func(i, j int) { rare[i], rare[j] = rare[j], rare[i] })
-	rarity := 10 << random.IntN(6)
+	rarity := 10 << random.IntN(9)
 	var text strings.Builder
 	for text.Len() < largeFileSize {
 		if random.IntN(rarity) == 0 {
@@ -87,7 +87,7 @@ func TestTailOfAnExternalFileEqualsTheEndOfAWholeRead(t *testing.T) {
 }
 
 func TestTailOfAnExternalFileReadsMoreWhereItMust(t *testing.T) {
-	large := func(line string) string { return strings.Repeat(line, 5*largeFileSize/len(line)) }
+	large := func(line string) string { return strings.Repeat(line, largeFileSize/len(line)) }
 	text := large(pythonInfo)
 	errorsOnly := Selection{Last: 1, Filter: filter.Filter{Level: record.Error}}
 	for _, c := range []struct {
@@ -96,6 +96,8 @@ func TestTailOfAnExternalFileReadsMoreWhereItMust(t *testing.T) {
 		skips              bool
 	}{
 		{"few records", "", text, Selection{Last: 10}, true},
+		{"JSON", "", large(`{"time":"2026-12-22T10:00:06Z","level":"info","msg":"open"}` + "\n"), Selection{Last: 10}, true},
+		{"access log", "", large(`10.0.0.7 - - [22/Dec/2026:22:34:05 +0100] "GET / HTTP/1.1" 200 1` + "\n"), Selection{Last: 10}, true},
 		{"many records", "", text, Selection{Last: 600}, true},
 		{"all records", "", text, Selection{Last: 100_000}, false},
 		{"no last newline", "", text + "half a li", Selection{Last: 2}, true},

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	firstTailSize = 16 << 10 // the bytes at the end of a file that are tried first
+	firstTailSize  = 16 << 10 // the bytes at the end of a file that are tried first
+	maxStartSearch = 1 << 20  // the bytes in which one attempt looks for the start of a record
 	// tailGrowth is how many times as much the next attempt reads. So failed attempts add only a part to the cost of a whole read.
 	tailGrowth = 4
 )
@@ -23,11 +24,11 @@ func (r *externalReader) readTail(ctx context.Context, file logfile.File, hasBac
 		return nil, nil
 	}
 	size, compressed := file.Stat()
-	if compressed || checkArchive(readBlock(file, 0)).found() {
+	if compressed || checkArchive(readBlock(file, 0, firstTailSize)).found() {
 		return nil, nil
 	}
 	for length := int64(firstTailSize); length*tailGrowth <= size; length *= tailGrowth {
-		line, offset := parse.FindRecordStart(readBlock(file, size-length))
+		line, offset := parse.FindRecordStart(readBlock(file, size-length, min(length, maxStartSearch)))
 		if line == nil {
 			continue
 		}
@@ -64,8 +65,8 @@ func (r *externalReader) tryTail(ctx context.Context, f *externalFile) (enough b
 }
 
 // readBlock returns some text of an open file. Reading the file reports any error.
-func readBlock(file logfile.File, offset int64) []byte {
-	block := make([]byte, firstTailSize)
+func readBlock(file logfile.File, offset, length int64) []byte {
+	block := make([]byte, length)
 	n, _ := file.ActiveHandle.ReadAt(block, offset)
 	return block[:n]
 }
