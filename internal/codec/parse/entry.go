@@ -160,7 +160,8 @@ func (j *joiner) takesText() bool {
 // waited in vain for a first frame. It stops before a line that is a record of its own.
 func (j *joiner) confirmLooseText() {
 	waiting := j.rest[j.confirmedLen:]
-	if isBlank(waiting) || j.isTrace && !j.hasLooseText || !j.takesText() {
+	mayBeText := !isBlank(waiting) && (j.hasLooseText || !j.isTrace)
+	if !mayBeText || !j.takesText() {
 		return
 	}
 	end, prev := 0, j.message

@@ -23,6 +23,8 @@ type rotatingLog struct {
 	rotations int
 	lines     int
 	got, want []string
+
+	mayOmitSeq bool
 }
 
 func runWithRotatingLog(t *testing.T, name string, test func(*rotatingLog)) {
@@ -37,7 +39,7 @@ func (l *rotatingLog) follow() {
 	l.t.Cleanup(stop)
 	log := open(l.t, l.path)
 	go func() {
-		_ = log.Follow(ctx, Request{Selection: Selection{Last: -1}}, numbersInto(&l.got), func() error { return nil })
+		_ = log.Follow(ctx, Request{Last: -1, MayOmitSeq: l.mayOmitSeq}, numbersInto(&l.got), func() error { return nil })
 	}()
 	time.Sleep(source.PollEvery / 3)
 	l.want = nil
@@ -270,6 +272,26 @@ func TestExternalFollowerOfAWriterThatReplacesItsLastLine(t *testing.T) {
 				offset = l.writeAt(offset)
 				l.expect()
 			}
+		})
+	}
+}
+
+func TestFollowerNearTheEndCrossesRotations(t *testing.T) {
+	for name, rotate := range map[string]func(*rotatingLog){
+		"rename":       func(l *rotatingLog) { l.rename(".1") },
+		"copytruncate": func(l *rotatingLog) { l.copyTo(".1"); l.truncate() },
+	} {
+		runWithRotatingLog(t, name, func(l *rotatingLog) {
+			testutil.WriteFile(l.t, l.path, strings.Repeat(pythonInfo, largeFileSize/len(pythonInfo)))
+			l.touch("")
+			l.mayOmitSeq = true
+			l.follow()
+			l.write("")
+			l.expect()
+			l.write("")
+			rotate(l)
+			l.write("")
+			l.expect()
 		})
 	}
 }

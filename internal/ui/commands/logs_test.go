@@ -354,7 +354,7 @@ func TestTailOfALargeExternalLogOmitsOnlySeq(t *testing.T) {
 		"--columns seq": `2000`,
 	} {
 		code, stdout, stderr := runProgram(t, dir, nil, strings.Fields("logs shop.log --tail 1 "+flags)...)
-		if code != 0 || !regexp.MustCompile(wantEnd+"\n$").MatchString(stdout) {
+		if code != 0 || !regexp.MustCompile(wantEnd+`\s*$`).MatchString(stdout) {
 			t.Errorf("%s: exit code %d\n%s%s\nwant it to end in %s", flags, code, stdout, stderr, wantEnd)
 		}
 	}

@@ -20,7 +20,8 @@ const (
 // readTail tries to find the matches for Request.Last near the end of the active file, without its start and its backups. It returns
 // the state of that file at its current end, or nil if the log must be read whole.
 func (r *externalReader) readTail(ctx context.Context, file logfile.File, hasBackups bool) (*externalFile, error) {
-	if !r.MayOmitSeq || r.Last == 0 || r.Filter.UsesSeq() || file.ActiveHandle == nil {
+	needsOnlyTail := r.Last != 0 && r.MayOmitSeq && !r.Filter.UsesSeq()
+	if !needsOnlyTail || file.ActiveHandle == nil {
 		return nil, nil
 	}
 	size, compressed := file.Stat()
