@@ -29,7 +29,7 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 		if isNested := w.inKey || len(dst) > w.start; isNested { // for the outermost error, the caller decides
 			value = WithFormattedError(value)
 		}
-		if text, has := printedText(value); has {
+		if text, has := printedText(value); has && !w.printsRawJSON(v, text) {
 			return appendRedactedText(dst, value, text), ok
 		}
 	}

@@ -17,6 +17,7 @@ type typeInfo struct {
 	fields         []structField
 	liveCandidates []*structField // the fields that can hold a function or channel
 	hasMutex       bool
+	rawJSONIndex   []int // see embeddedRawJSON
 }
 
 // A methodSet lists the ways in which a type represents itself.
@@ -44,6 +45,7 @@ func (w *valueWriter) infoOf(t reflect.Type) *typeInfo {
 	if t.Kind() == reflect.Struct {
 		info.fields = w.fieldsOf(t)
 		info.hasMutex = w.hasMutex(t)
+		info.rawJSONIndex = embeddedRawJSON(t)
 	}
 	for i, f := range info.fields {
 		if w.canBeLive(f.typ, liveLevels-1, false) {
