@@ -48,8 +48,20 @@ func (w *valueWriter) enterPointer(t reflect.Type) {
 // enterStruct narrows the scope to the struct v.
 func (w *valueWriter) enterStruct(v reflect.Value, info *typeInfo) {
 	w.live = w.live || w.hasLiveField(v, info, liveLevels)
-	w.guarded = w.guarded || info.hasMutex
-	w.stringer = w.stringer || info.byPointer.prints
+	w.enterType(info)
+}
+
+func (s *scope) enterType(info *typeInfo) {
+	s.guarded = s.guarded || info.hasMutex
+	s.stringer = s.stringer || info.byPointer.prints
+}
+
+// enterField narrows the scope to a field of the struct that was entered last.
+func (w *valueWriter) enterField(f *structField, of *typeInfo) {
+	for _, t := range f.inlinedFrom {
+		w.enterType(w.infoOf(t))
+	}
+	w.unprinted = w.unprinted || w.isUnprinted(f, of)
 }
 
 // isUnprinted reports whether fmt leaves out a field of the struct that was entered last.

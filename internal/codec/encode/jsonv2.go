@@ -8,8 +8,9 @@ import (
 	"sync"
 )
 
-// encoding/json also calls MarshalJSONTo and AppendText, unless the program is built with GOEXPERIMENT=nojsonv2. This file
-// asks the package itself whether it does, because the build tag that says so belongs to an experiment, and will disappear with it.
+// encoding/json also calls MarshalJSONTo and AppendText, and follows the tag option embed, unless the program is built with
+// GOEXPERIMENT=nojsonv2. This file asks the package itself whether it does, because the build tag that says so belongs to an
+// experiment, and will disappear with it.
 
 var usesJSONv2 = sync.OnceValue(func() bool {
 	text, _ := json.Marshal(appenderProbe{})

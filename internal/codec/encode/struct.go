@@ -14,14 +14,15 @@ func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byt
 	n := len(dst)
 	info := w.infoOf(v.Type())
 	w.enterStruct(v, info)
-	unprinted := w.unprinted
+	inStruct := w.scope
 	for i := range info.fields {
 		f := &info.fields[i]
 		fv, err := v.FieldByIndexErr(f.index)
 		if err != nil || f.omits(fv) {
 			continue // err means that the field is in a nil embedded struct
 		}
-		if len(dst) > n {
+		start := len(dst)
+		if start > n {
 			dst = append(dst, ',')
 		}
 		dst = append(dst, f.key...)
@@ -29,13 +30,32 @@ func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byt
 		if f.secret != "" {
 			fv = f.secret.apply(fv)
 		}
-		w.unprinted = unprinted || w.isUnprinted(f, info)
+		w.scope = inStruct
+		w.enterField(f, info)
 		dst = w.appendValue(dst, fv, depth)
 		if f.quoted && string(dst[at:]) != "null" {
 			dst = jsonline.AppendQuoted(dst[:at], slices.Clone(dst[at:]))
 		}
+		if f.isFallback { // the last field
+			dst = inlineMembers(dst, start, at)
+			return renameDuplicateKeys(append(dst, '}'), n-1)
+		}
 	}
 	return append(dst, '}')
+}
+
+// inlineMembers replaces the field that begins at start with the members of its value, which begins at at and ends dst.
+// A value that is no object keeps its key.
+func inlineMembers(dst []byte, start, at int) []byte {
+	switch value := dst[at:]; {
+	case string(value) == "{}", string(value) == "null":
+		return dst[:start]
+	case value[0] != '{':
+		return dst
+	case dst[start] == ',':
+		start++
+	}
+	return append(dst[:start], dst[at+1:len(dst)-1]...)
 }
 
 // isEmpty reports whether omitempty omits v.
@@ -73,11 +93,14 @@ type structField struct {
 	name                        string
 	index                       []int
 	omitEmpty, omitZero, quoted bool
+	embed                       bool
 
 	key           []byte // name as JSON, with its colon
 	typ           reflect.Type
-	behindPointer bool // it is in a struct that is embedded by pointer
-	credential    bool // its Go name is a credentialName
+	isFallback    bool           // a map or raw JSON with the option embed, whose members follow all other fields
+	inlinedFrom   []reflect.Type // the enclosing structs that only the option embed has inlined
+	behindPointer bool           // it is in a struct that is embedded by pointer
+	credential    bool           // its Go name is a credentialName
 	secret        secretTag
 }
 
@@ -100,13 +123,19 @@ func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 		return f.([]structField)
 	}
 	all := w.declaredFields([]reflect.Type{t}, nil, true)
-	var fields []structField
+	var fields, fallback []structField
 	for _, f := range all {
-		if f.exported && f.name != "" && !slices.ContainsFunc(all, f.isHiddenBy) {
+		switch {
+		case !f.exported || f.name == "" || slices.ContainsFunc(all, f.isHiddenBy):
+		case f.isFallback:
+			f.key = append(jsonline.AppendString(nil, f.goName), ':')
+			fallback = append(fallback, f.structField)
+		default:
 			f.key = append(jsonline.AppendString(nil, f.name), ':')
 			fields = append(fields, f.structField)
 		}
 	}
+	fields = append(fields, fallback...)
 	cache.Store(t, fields)
 	return fields
 }
@@ -148,20 +177,30 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 		f.secret = secretTag(sf.Tag.Get("logbraid"))
 		f.credential = credentialName.MatchString(sf.Name)
 
-		embedded := sf.Anonymous && inner.Kind() == reflect.Struct
+		byOption := f.embed && f.exported && !f.tagged && usesJSONv2()
+		embedded := (sf.Anonymous || byOption) && inner.Kind() == reflect.Struct
+		f.isFallback = byOption && canBeFallback(inner)
 		// If two embedded structs have the same method, t has neither. Each method still replaces its struct's fields.
 		formatted := f.exported && w.hasFormattingMethod(sf.Type)
 		inlined := embedded && !f.tagged && !formatted
 		ignored := tag == "-" || !f.exported && !embedded
-		if !promoted || inlined || ignored {
+		switch {
+		case !promoted || inlined || ignored:
 			f.name = ""
-		} else if !f.tagged {
+		case f.isFallback:
+			f.name = fallbackName
+			f.omitEmpty = true
+		case !f.tagged:
 			f.name = sf.Name
 		}
 		fields = append(fields, f)
 		if embedded && !slices.Contains(path, inner) {
 			for _, member := range w.declaredFields(append(path, inner), f.index, promoted && inlined) {
 				member.behindPointer = member.behindPointer || sf.Type.Kind() == reflect.Pointer
+				if !sf.Anonymous { // Go promotes neither its name nor the methods of its struct
+					member.goName = sf.Name + "." + member.goName
+					member.inlinedFrom = append(member.inlinedFrom, inner)
+				}
 				if f.secret == tagCredentials && member.credential {
 					member.secret = tagSecret
 				}
@@ -170,6 +209,13 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 		}
 	}
 	return fields
+}
+
+// fallbackName makes fallbacks hide each other as fields of one name do. No tag can give this name.
+const fallbackName = ","
+
+func canBeFallback(t reflect.Type) bool {
+	return t == rawJSONType || t.Kind() == reflect.Map && t.Key().Kind() == reflect.String
 }
 
 // parseTag returns the name and options in a json tag. kind is that of the field, or of what it points to.
@@ -181,6 +227,7 @@ func parseTag(tag string, kind reflect.Kind) structField {
 	for option := range strings.SplitSeq(options, ",") {
 		f.omitEmpty = f.omitEmpty || option == "omitempty"
 		f.omitZero = f.omitZero || option == "omitzero"
+		f.embed = f.embed || option == "embed"
 		f.quoted = f.quoted || option == "string" && quotable
 	}
 	return f
