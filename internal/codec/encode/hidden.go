@@ -10,15 +10,17 @@ import (
 
 // This file decides which parts of a value are hidden.
 //
+// fmt, and so a text logger, prints an address for a nested pointer, and the result of a String method instead of the fields.
 // A struct is live if it holds a function or a channel. encoding/json refuses it, so its program has only seen what fmt
-// prints: an address for a nested pointer, and the result of a String method instead of the fields. The rest may be
-// secret, or in use by another goroutine. These parts become "!HIDDEN":
+// prints. The rest may be secret, or in use by another goroutine. These parts become "!HIDDEN":
 //
 //	inside                 behind a nested pointer       in a struct with a String method
+//	any value              credentials                   credentials
 //	a live struct          strings, lists, maps, and     maps, URLs with a password, and
-//	                       structs that are their text   fields named like a credential
+//	                       structs that are their text   fields with a secretName
 //	a struct with a mutex  maps                          maps
 //
+// A credential is a string or byte slice under a key for which IsCredentialKey is true.
 // A string or byte type is stored as its String text inside a live struct, and a string type elsewhere if that text shows a
 // mask. Inside a live struct, a map type with a String method is hidden, and so is such a byte type if the struct has one too.
 // Numbers, booleans, times, errors and LogValuers always stay.
@@ -27,15 +29,16 @@ import (
 
 const hiddenMarker = "!HIDDEN"
 
-var credentialName = lazyregexp.New(`(?i)(pass(word|wd|phrase)?|secret|token|key|credential|dsn)s?$|^Env$`)
+var secretName = lazyregexp.New(`(?i)(pass(word|wd|phrase)?|secret|token|key|credential|dsn)s?$|^Env$`)
 
 // A scope describes what encloses the part that is being written. The zero value is that of a whole value.
 type scope struct {
-	nested    bool // anything; fmt follows only the outermost pointer
-	live      bool // a live struct
-	guarded   bool // a struct with a mutex
-	stringer  bool // a struct with a String method
-	unprinted bool // a pointer that fmt does not follow, or a credential's field in a stringer
+	nested     bool // anything; fmt follows only the outermost pointer
+	live       bool // a live struct
+	guarded    bool // a struct with a mutex
+	stringer   bool // a struct with a String method
+	unprinted  bool // a pointer that fmt does not follow, or a field with a secretName in a stringer
+	credential bool // the nearest key names a credential
 }
 
 // enterPointer narrows the scope to the target of a pointer of type t.
@@ -62,6 +65,7 @@ func (w *valueWriter) enterField(f *structField, of *typeInfo) {
 		w.enterType(w.infoOf(t))
 	}
 	w.unprinted = w.unprinted || w.isUnprinted(f, of)
+	w.credential = f.isCredential
 }
 
 // isUnprinted reports whether fmt leaves out a field of the struct that was entered last.
@@ -69,11 +73,14 @@ func (s *scope) isUnprinted(f *structField, of *typeInfo) bool {
 	if f.behindPointer && !of.byPointer.prints {
 		return true
 	}
-	return f.credential && s.stringer
+	return f.mayBeSecret && s.stringer
 }
 
 // mayHide reports whether the scope is a cell of the table.
-func (s *scope) mayHide() bool { return (s.live || s.guarded) && (s.unprinted || s.stringer) }
+func (s *scope) mayHide() bool {
+	hasRow := s.credential || s.live || s.guarded
+	return hasRow && (s.unprinted || s.stringer)
+}
 
 // hides reports whether v, which is not nil, is hidden in a scope that mayHide.
 func (w *valueWriter) hides(v reflect.Value) bool {
@@ -82,8 +89,10 @@ func (w *valueWriter) hides(v reflect.Value) bool {
 	switch {
 	case methods.logs:
 		return false
+	case w.credential && isStringOrByteSlice(v):
+		return v.Len() > 0
 	case v.Kind() == reflect.Map:
-		return true
+		return w.live || w.guarded
 	case !w.live:
 		return false
 	case !w.unprinted:
@@ -153,6 +162,10 @@ func (w *valueWriter) marshalsUnchanged(v reflect.Value) bool {
 
 func showsMask(text string) bool {
 	return strings.Contains(text, "***") || strings.Contains(strings.ToLower(text), "redacted")
+}
+
+func isStringOrByteSlice(v reflect.Value) bool {
+	return v.Kind() == reflect.String || v.Kind() == reflect.Slice && v.Type().Elem() == byteType
 }
 
 func isMapOrBytes(t reflect.Type) bool {

@@ -23,7 +23,7 @@ func randomShape(r *rand.Rand, depth int, leaf func(text string) any) any {
 		return leaf(text)
 	}
 	a, b := randomShape(r, depth-1, leaf), randomShape(r, r.IntN(depth), leaf)
-	typed := reflect.New(reflect.StructOf([]reflect.StructField{{Name: "Token", Type: reflect.TypeOf(a)}})).Elem()
+	typed := reflect.New(reflect.StructOf([]reflect.StructField{{Name: "Tokens", Type: reflect.TypeOf(a)}})).Elem()
 	typed.Field(0).Set(reflect.ValueOf(a))
 	type embedding struct {
 		*Inlined
@@ -39,7 +39,7 @@ func TestPlainDataMatchesEncodingJSON(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		v := randomShape(r, r.IntN(6), func(text string) any {
 			return testutil.OneOf[any](r, text, 7, []func(){}, (*withCallback)(nil), []*withMarshaler{{}}, &withMutex{Name: text},
-				enumString(text), readableSecret(text), starredBytes(text), withString{"pg://a:b@c", text, starredMap{"a": text}})
+				enumString(text), readableSecret(text), starredBytes(text), withString{"pg://a:b@c", "", starredMap{"a": text}})
 		})
 		if got, want := string(AppendValue(nil, v)), plainJSON(t, v); got != want {
 			t.Fatalf("seed %d:\n got %s\nwant %s", seed, got, want)

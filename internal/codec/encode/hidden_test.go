@@ -114,7 +114,7 @@ func TestWhatMakesAStructLive(t *testing.T) {
 
 func TestLiveStructWithStringHidesCredentials(t *testing.T) {
 	checkHiding(t, map[string]hidingCase{
-		"not live":  {withString{"n", "t", nil}, `{"Name":"n","Token":"t","More":null}`},
+		"not live":  {withString{"pg://a:b@c", "", map[int]int{}}, `{"Name":"pg://a:b@c","Token":"","More":{}}`},
 		"name":      {withString{"n", "t", inLive(1)}, `{"Name":"n","Token":"!HIDDEN","More":{"V":1}}`},
 		"URL":       {withString{"pg://a:b@c", "", inLive(1)}, `{"Name":"!HIDDEN","Token":"","More":{"V":1}}`},
 		"map":       {inLive(&withString{"n", "", map[int]int{}}), `{"V":{"Name":"n","Token":"","More":"!HIDDEN"}}`},

@@ -100,7 +100,8 @@ type structField struct {
 	isFallback    bool           // a map or raw JSON with the option embed, whose members follow all other fields
 	inlinedFrom   []reflect.Type // the enclosing structs that only the option embed has inlined
 	behindPointer bool           // it is in a struct that is embedded by pointer
-	credential    bool           // its Go name is a credentialName
+	isCredential  bool           // its name or Go name; see IsCredentialKey
+	mayBeSecret   bool           // its Go name is a secretName
 	secret        secretTag
 }
 
@@ -175,7 +176,8 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 		f.tagged = f.name != ""
 		f.typ = sf.Type
 		f.secret = secretTag(sf.Tag.Get("logbraid"))
-		f.credential = credentialName.MatchString(sf.Name)
+		f.mayBeSecret = secretName.MatchString(sf.Name)
+		f.isCredential = IsCredentialKey(sf.Name) || IsCredentialKey(f.name)
 
 		byOption := f.embed && f.exported && !f.tagged && usesJSONv2()
 		embedded := (sf.Anonymous || byOption) && inner.Kind() == reflect.Struct
@@ -201,7 +203,7 @@ func (w *valueWriter) declaredFields(path []reflect.Type, index []int, promoted 
 					member.goName = sf.Name + "." + member.goName
 					member.inlinedFrom = append(member.inlinedFrom, inner)
 				}
-				if f.secret == tagCredentials && member.credential {
+				if f.secret == tagCredentials && member.mayBeSecret {
 					member.secret = tagSecret
 				}
 				fields = append(fields, member)

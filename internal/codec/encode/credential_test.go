@@ -1,0 +1,60 @@
+package encode
+
+import (
+	"io"
+	"strings"
+	"testing"
+)
+
+func TestWhichKeysNameACredential(t *testing.T) {
+	for want, keys := range map[bool]string{
+		true: `password DBPassword PGPASSWORD db.passwd key_passphrase clientSecret token csrftoken X-Auth-Token credential
+			dsn DSN SENTRY_DSN sentryDsn api_key APIKey apikey x-api-key AWS_SECRET_KEY privateKey`,
+		false: `max_tokens tokenizer token_count author session_id cache_key key Key secretary password_length pass bypass
+			boardSN records_n public_key 密`,
+	} {
+		for key := range strings.FieldsSeq(keys) {
+			if IsCredentialKey(key) != want {
+				t.Errorf("%s: got %v, want %v", key, !want, want)
+			}
+		}
+	}
+}
+
+type database struct {
+	Host, Password string
+	CacheKey       string `json:",omitempty"`
+	Word           string `json:"api_key,omitempty"`
+	Secret         any    `json:"s,omitempty"`
+}
+
+func TestCredentialsThatFmtPrintsAreStored(t *testing.T) {
+	db := database{Host: "h", Password: "p"}
+	checkHiding(t, map[string]hidingCase{
+		"outermost":         {db, `{"Host":"h","Password":"p"}`},
+		"outermost pointer": {&db, `{"Host":"h","Password":"p"}`},
+		"no pointer":        {twoValues{db, map[string]string{"token": "t"}}, `{"A":{"Host":"h","Password":"p"},"B":{"token":"t"}}`},
+		"after a pointer":   {twoValues{&database{}, db}, `{"A":{"Host":"","Password":""},"B":{"Host":"h","Password":"p"}}`},
+	})
+}
+
+func TestCredentialsThatFmtOmitsAreHidden(t *testing.T) {
+	behindPointer := func(secret any) any { return []*database{{Secret: secret}} }
+	stored := func(secret string) string { return `[{"Host":"","Password":"","s":` + secret + `}]` }
+	checkHiding(t, map[string]hidingCase{
+		"String method": {withString{"n", "t", database{Password: "p"}}, `{"Name":"n","Token":"!HIDDEN","More":{"Host":"","Password":"!HIDDEN"}}`},
+		"nested pointer": {
+			twoValues{"x", &database{"h", "p", "c", "w", "s"}},
+			`{"A":"x","B":{"Host":"h","Password":"!HIDDEN","CacheKey":"c","api_key":"!HIDDEN","s":"!HIDDEN"}}`,
+		},
+		"embedded pointer":    {struct{ *database }{&database{Password: "p"}}, `{"Host":"","Password":"!HIDDEN"}`},
+		"pointer to a string": {map[string]*string{"token": new("t"), "user": new("u")}, `{"token":"!HIDDEN","user":"u"}`},
+		"bytes":               {behindPointer([]byte("s")), stored(`"!HIDDEN"`)},
+		"list":                {behindPointer([]string{"s"}), stored(`["!HIDDEN"]`)},
+		"map":                 {behindPointer(map[enumString]string{"name": "n", "dsn": "d"}), stored(`{"dsn":"!HIDDEN","name":"n"}`)},
+		"struct":              {behindPointer(twoValues{"a", "b"}), stored(`{"A":"a","B":"b"}`)},
+		"number":              {behindPointer(7), stored(`7`)},
+		"error":               {behindPointer(io.EOF), stored(`"EOF"`)},
+		"LogValue":            {behindPointer(withLogValue{new("db")}), stored(`["db"]`)},
+	})
+}
