@@ -1,6 +1,9 @@
 package publisher
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -15,7 +18,11 @@ func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, f logrus.F
 		k, v := field.Key, field.Value
 		_, isText := v.(string)
 		kept := !isText || k != loggerKey
-		if kept && replace != nil {
+		switch {
+		case !kept || replace == nil:
+		case line.Flattened:
+			k, v, kept = replace.FlattenedField(k, v)
+		default:
 			k, v, kept = replace.Field(k, v)
 		}
 		if usesFormat {
@@ -32,4 +39,12 @@ func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, f logrus.F
 			line.AnyAsText(k, v)
 		}
 	}
+}
+
+// hasFlattenedGroups reports whether logrus's own slog handler is logging the entry, and may have joined groups to its keys.
+// Other keys stay whole, as with slog: a rule that allows only known keys, such as http.method, would hide their last part.
+func hasFlattenedGroups(logged *logrusmask.Snapshot) bool {
+	isDotted := func(f logrusmask.Field) bool { return strings.Contains(f.Key, ".") }
+	return slices.ContainsFunc(logged.Fields, isDotted) &&
+		slices.Contains(callers(), "github.com/sirupsen/logrus/hooks/slog.(*Handler).Handle")
 }
