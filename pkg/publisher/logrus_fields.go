@@ -25,6 +25,9 @@ func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, f logrus.F
 		default:
 			k, v, kept = replace.Field(k, v)
 		}
+		if field.IsOmitted {
+			v = redact.WithoutCredentials(field.Key, v)
+		}
 		if usesFormat {
 			v = encode.WithFormattedError(v)
 		}

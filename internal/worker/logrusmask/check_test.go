@@ -97,7 +97,7 @@ func TestCheckNeverPassesWhatTheFullRuleMasks(t *testing.T) {
 		s := NewSnapshot(e)
 		out := firstOutput(f, nil, s, Call{}).text
 		isWhole, hasOpaque := s.isShownIn(out)
-		result := newMaskProbe(f, nil, s, out).maskEntry(e, Call{})
+		result, _ := newMaskProbe(f, nil, s, out).maskEntry(e, Call{})
 		isMasked := fmt.Sprint(result.Message, result.Data) != fmt.Sprint(e.Message, e.Data)
 		if isMasked {
 			masked++

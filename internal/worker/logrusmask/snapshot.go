@@ -23,6 +23,9 @@ type Snapshot struct {
 type Field struct {
 	Key   string
 	Value any
+
+	// IsOmitted means that a custom formatter has not printed all of the value, so the log must not get a credential from it.
+	IsOmitted bool
 }
 
 var snapshots = sync.Pool{New: func() any { return new(Snapshot) }}
@@ -45,7 +48,7 @@ func (s *Snapshot) set(e *logrus.Entry) {
 	s.Entry = *e
 	s.Fields = s.Fields[:0]
 	for key, value := range e.Data {
-		s.Fields = append(s.Fields, Field{key, value})
+		s.Fields = append(s.Fields, Field{Key: key, Value: value})
 	}
 	slices.SortFunc(s.Fields, func(a, b Field) int { return strings.Compare(a.Key, b.Key) })
 }
