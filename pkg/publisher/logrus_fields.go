@@ -13,7 +13,7 @@ import (
 
 func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, f logrus.Formatter, replace redact.Original) {
 	_, asJSON := f.(*logrus.JSONFormatter)
-	_, usesFormat := f.(*logrus.TextFormatter) // a custom formatter may print an error's own text
+	_, isStockText := f.(*logrus.TextFormatter)
 	for _, field := range fields {
 		k, v := field.Key, field.Value
 		_, isText := v.(string)
@@ -28,7 +28,7 @@ func appendLogrusFields(line *encode.Line, fields []logrusmask.Field, f logrus.F
 		if field.IsOmitted {
 			v = redact.WithoutCredentials(field.Key, v)
 		}
-		if usesFormat {
+		if isStockText || field.UsesFormat {
 			v = encode.WithFormattedError(v)
 		}
 		switch err, isError := v.(error); {

@@ -9,6 +9,7 @@ import (
 
 	pkgerrors "github.com/pkg/errors"
 	"github.com/sirupsen/logrus"
+	"github.com/sirupsen/logrus/hooks/test"
 
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -179,6 +180,7 @@ func TestLogrusUsesAnErrorsFormatAsItsFormatterWould(t *testing.T) {
 	for formatter, want := range map[logrus.Formatter]string{
 		&logrus.TextFormatter{}:          "refused ***",
 		&logrus.JSONFormatter{}:          "refused t0p",
+		wrapper{&logrus.TextFormatter{}}: "refused ***",
 		wrapper{&logrus.JSONFormatter{}}: "refused t0p",
 	} {
 		p, c := newCapture(t, Config{})
@@ -197,5 +199,12 @@ func TestLogrusUsesAnErrorsFormatAsItsFormatterWould(t *testing.T) {
 		}
 		l.WithError((*selfMaskingError)(nil)).Info("m")
 		testutil.CheckFields(t, c.one(t, p), map[string]any{"error": "<nil>"})
+
+		l.AddHook(new(test.Hook)) // the record is now made before logrus calls the formatter
+		l.WithError(err).Info("m")
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"error": want})
+		p.InstallLogrus(l)
+		l.WithError(err).Info("m")
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"error": want})
 	}
 }

@@ -26,6 +26,8 @@ type Field struct {
 
 	// IsOmitted means that a custom formatter has not printed all of the value, so the log must not get a credential from it.
 	IsOmitted bool
+	// UsesFormat means that the value is an error, and a custom formatter has printed the result of its Format instead of Error.
+	UsesFormat bool
 }
 
 var snapshots = sync.Pool{New: func() any { return new(Snapshot) }}
