@@ -15,6 +15,7 @@ import (
 func TestMain(m *testing.M) {
 	canary.RunIfAsked(canary.Rules())
 	runWorkerIfAsked()
+	panicIfAsked()
 	hermetic.Run(m.Run)
 }
 
