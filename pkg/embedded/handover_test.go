@@ -98,7 +98,7 @@ func TestEarlyPublisherLeavesCrashOutputToMain(t *testing.T) {
 	for _, entry := range []string{"master", "worker"} {
 		cmd, _ := habitColumn{entry, "external"}.command(t, "early publisher, crash")
 		runForStderr(t, cmd, 2)
-		files, _ := filepath.Glob(filepath.Join(cmd.Dir, "buffers", "*.crash"))
+		files, _ := filepath.Glob(filepath.Join(cmd.Dir, "buffers", "*.crash*"))
 		if len(files) != 1 || !strings.Contains(testutil.ReadFile(t, files[0]), "panic: out of range") {
 			t.Errorf("%s: got the crash files %q, want one with the panic", entry, files)
 		}

@@ -34,6 +34,7 @@ var roles = map[string]func(cfg publisher.Config) error{
 	"logrus outage": fatalDuringOutage,
 	"defaults":      runWithDefaults,
 	"busy panic":    panicBesideLibrary,
+	"Main crashes":  crashUnderMain,
 }
 
 // TestHelperProcess is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test

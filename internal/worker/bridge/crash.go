@@ -24,6 +24,8 @@ type CrashFile struct {
 	Path     string
 	Preamble string // the file begins with it
 	OfMaster bool
+	// StaysSet makes Release leave the runtime's setting alone, since the program may have replaced it with its own.
+	StaysSet bool
 }
 
 var crashOutput struct {
@@ -62,7 +64,7 @@ func (c *CrashClaim) Release(panicLogged bool) error {
 		return nil
 	}
 	path := crashOutput.path
-	if !panicLogged && passOnLocked() {
+	if (!panicLogged && passOnLocked()) || c.file.StaysSet {
 		return removeIfPresent(path)
 	}
 	return errors.Join(debug.SetCrashOutput(nil, debug.CrashOptions{}), removeIfPresent(path))
