@@ -1,6 +1,7 @@
 package logrusmask
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -96,10 +97,16 @@ func (f *fieldProbe) maskedText() string {
 		return text
 	case text == f.text && isWhole:
 		return text
-	case text != f.text && (secretKeyPattern.MatchString(f.key) || !place(f.withText).abbreviates(f.text, f.output)):
+	case text != f.text && !f.isAbbreviated():
 		return text
 	}
 	return f.maskedInMessage()
+}
+
+// isAbbreviated reports whether the formatter only shortens the value. The start of raw JSON is no short form of it.
+func (f *fieldProbe) isAbbreviated() bool {
+	_, isRawJSON := f.value.(json.RawMessage)
+	return !isRawJSON && !secretKeyPattern.MatchString(f.key) && place(f.withText).abbreviates(f.text, f.output)
 }
 
 // maskedInMessage masks a value that the formatter omits as it would in a message: after its key, or else alone.
