@@ -18,11 +18,16 @@ func (d *Dir) Maintain() error {
 	return d.setErr(d.maintain())
 }
 
-// MaintainAll is Maintain including the audit and the retention sweep, which Maintain runs only periodically. Call it before a final
-// verdict.
+// MaintainAll is Maintain including the audit and the retention sweep, which Maintain runs only periodically. It waits a little for a
+// compression that a size limit depends on. Call it before a final verdict.
 func (d *Dir) MaintainAll() error {
 	d.lastSweep = time.Time{}
-	return d.Maintain()
+	d.limits.closing = true
+	defer func() { d.limits.closing = false }()
+	if err := d.Maintain(); err != nil {
+		return err
+	}
+	return d.setErr(d.enforceSizeLimits())
 }
 
 func (d *Dir) maintain() error {
@@ -36,7 +41,7 @@ func (d *Dir) maintain() error {
 		return d.lostOrDenied(err, "its journal was removed")
 	}
 	now := d.opts.Clock()
-	sweep := d.sweepDue(now)
+	sweep := d.sweepDue(now) || d.recountDue()
 	var rotate, changed []*File
 	for _, f := range d.sortedFiles() {
 		if f.file == nil && !sweep && !f.rotationDueByAge(now) {
@@ -46,7 +51,8 @@ func (d *Dir) maintain() error {
 		if err := f.handleExternalChanges(); err != nil {
 			return err
 		}
-		if f.inJournal && f.rotationDueByAge(now) && f.mayRotate() {
+		due := f.rotationDueByAge(now) || f.opts.inBudget && f.opts.isOversized(f.committedState.To)
+		if f.inJournal && due && f.mayRotate() {
 			rotate = append(rotate, f)
 		} else if known && !f.inJournal && f.file != nil {
 			changed = append(changed, f) // it still exists, so record in the catalog what is left of it

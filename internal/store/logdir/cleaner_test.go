@@ -55,7 +55,7 @@ func TestCompressionIsRetriedAfterItsTemporaryIsRemoved(t *testing.T) {
 			s, text := newRotatedFixture(t)
 			o := FileOptions{Compression: layout.Gzip}
 			s.root = cleanedRoot{s.root, call}
-			s.must(s.applyRetention(map[string]FileOptions{"a.log": o}))
+			s.must(s.applyRetention(map[string]FileOptions{"a.log": o}, s.partialPass()))
 			s.expectNames("a.log", firstRotated)
 			s.expectBytes(firstRotated, text)
 

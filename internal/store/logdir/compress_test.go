@@ -97,7 +97,10 @@ func TestMaxTotalCountsBothFilesOfAPair(t *testing.T) {
 	s, text := newRotatedFixture(t)
 	packed := string(testutil.Gzip(text))
 	s.putFile(firstRotated+".gz", packed, time.Hour)
-	total := int64(len(text + packed + line("b", 1)))
+	newer := strings.Repeat(line("b", 2), 5) // half of the limit must be left
+	s.restartWith(FileOptions{})
+	s.add("a.log", FileOptions{}, newer)
+	total := int64(len(text + packed + line("b", 1) + newer))
 	s.restartWith(FileOptions{MaxTotalSize: total})
 	s.expectNames("a.log", firstRotated, firstRotated+".gz")
 	s.restartWith(FileOptions{MaxTotalSize: total - 1})
@@ -158,7 +161,7 @@ func TestPlainFileStaysWhileGunzipMayRemoveTheArchive(t *testing.T) {
 			s, text := newRotatedFixture(t)
 			s.putFile(firstRotated+".gz", string(testutil.Gzip(text)), time.Hour)
 			s.root = changeTimes{s.root, time.Now().Add(-c.plainAge), time.Now().Add(-c.archiveAge)}
-			s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+			s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}, s.partialPass()))
 			s.expectNames(c.want...)
 		})
 	}
@@ -187,7 +190,7 @@ func TestCompressionGivesWayToAToolThatStartsLater(t *testing.T) {
 				s.putFile(firstRotated+suffix, "growing", 0)
 				return abort
 			}}
-			s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+			s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}, s.partialPass()))
 			s.expectNames("a.log", firstRotated, firstRotated+suffix)
 			s.expectBytes(firstRotated, text)
 			s.expectBytes(firstRotated+suffix, "growing")
@@ -212,7 +215,7 @@ func (r lastCheckSpy) Lstat(name string) (filesystem.Info, error) {
 func TestCompressionGivesWayToAToolThatStartsAfterTheLastCheck(t *testing.T) {
 	s, text := newRotatedFixture(t)
 	s.root = lastCheckSpy{s.root, func() { s.putFile(firstRotated+".gz", "growing", 0) }}
-	s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+	s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}, s.partialPass()))
 	s.expectNames("a.log", firstRotated, firstRotated+".gz")
 	s.expectBytes(firstRotated, text)
 	s.expectBytes(firstRotated+".gz", "growing")
@@ -224,7 +227,7 @@ func TestCompressionKeepsAFileThatGrows(t *testing.T) {
 	s, text := newRotatedFixture(t)
 	s.putFile(firstRotated, line("a", 1), 0)
 	s.root = compressionSpy{s.root, func(string) error { return os.WriteFile(s.absPath(firstRotated), []byte(text), 0o600) }}
-	s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}))
+	s.must(s.applyRetention(map[string]FileOptions{"a.log": {Compression: layout.Gzip}}, s.partialPass()))
 	s.expectNames("a.log", firstRotated)
 }
 
@@ -246,7 +249,7 @@ func TestLargeFileDoesNotHoldUpSmallOnes(t *testing.T) {
 		}
 		return nil
 	}}
-	s.must(s.applyRetention(map[string]FileOptions{"a.log": o, "b.log": o}))
+	s.must(s.applyRetention(map[string]FileOptions{"a.log": o, "b.log": o}, s.partialPass()))
 	want := []string{"b.log.000001.gz", "a.log.000002.gz", "late.log.000001.gz", firstRotated + ".gz"}
 	if !slices.Equal(renames.targets, want) {
 		t.Errorf("compressed %q, want %q", renames.targets, want)

@@ -42,6 +42,8 @@ type Dir struct {
 	unswept        map[string]FileOptions // see applyStartRetention
 	housekeeper    *housekeeper
 	templates      []LogTemplate
+	limits         limitState
+	usage          Usage       // as last measured
 	skipped        skippedLogs // the logs that retention has warned about
 	handlers       []layout.FileHandler
 	needsAudit     bool     // another process has removed or replaced a file since the last audit
@@ -75,6 +77,8 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 	o.Sync = o.Sync.For(o.FS, absolute)
 	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, sweepInterval: sweepInterval}
 	d.unswept = map[string]FileOptions{}
+	d.limits.openedAt = time.Now()
+	d.limitSweepInterval(o.Keep.Age / 40)
 	if err := d.start(ctx); err != nil {
 		d.release()
 		return nil, fmt.Errorf("open log directory %s: %w", path, err)

@@ -30,12 +30,15 @@
 //	stage.go         commits that are larger than the rotation size
 //	listing.go       finding a log's rotated files
 //	retention.go     deciding which rotated files to delete, also on a full disk
+//	size_limit.go    what a size limit deletes; waiting for compression
+//	keep.go          one limit for several logs: their rotation, and their shared size
 //	sweep.go         the periodic pass over all logs, including those of paths with placeholders
 //	owner.go         deciding which handler wrote a log, if any
-//	skipped.go       the warning about a log whose owner is in doubt
+//	skipped.go       the warnings, each given once, about files that retention keeps
 //	housekeeper.go   compressing and deleting rotated files in the background
 //	compress.go      the steps of one compression
 //	forms.go         a rotated file that exists both plain and as an archive
+//	usage.go         the size of all logs, and the time of the oldest record
 //	audit.go         comparing the journal's catalog with the directory; dating and expiring findings
 //
 // # The journal

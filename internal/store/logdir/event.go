@@ -48,6 +48,8 @@ const (
 	RotationPostponed EventKind = "rotation postponed"
 	// RetentionSkipped: retention keeps expired files, because it cannot show that the handler wrote them.
 	RetentionSkipped EventKind = "retention skipped a file"
+	// SizeExceeded: retention keeps a file although a size limit is exceeded; see sizeLimit.
+	SizeExceeded EventKind = "log exceeds its size limit"
 	// HousekeepingFailed: a rotated file could not be compressed or removed.
 	HousekeepingFailed EventKind = "housekeeping failed"
 )

@@ -30,28 +30,31 @@ func hasArchiveAfter(files []layout.File, i int) bool {
 }
 
 // statGeneration returns the total size of a generation's files, and their oldest time: a newer one is that of a copy. A pair that
-// the housekeeper is about to finish counts once, since it must not push older files over the limit. The error is
-// fs.ErrNotExist if no regular file is left.
-func (d *Dir) statGeneration(forms []layout.File, format layout.Compression) (filesystem.Info, error) {
+// the housekeeper is about to finish counts as its archive, since it must not push older files over the limit. plain is set if
+// there is no archive. The error is fs.ErrNotExist if no regular file is left.
+func (d *Dir) statGeneration(forms []layout.File, format layout.Compression) (total filesystem.Info, plain bool, err error) {
 	var names []string
 	for _, f := range forms {
 		names = append(names, f.Path)
 	}
-	var total filesystem.Info
 	found := false
 	for i := 0; i < len(names); i++ {
 		info, err := d.root.Lstat(names[i])
 		switch {
 		case filesystem.IgnoreMissing(err) != nil:
-			return total, err
+			return total, false, err
 		case err != nil: // it may just have been compressed or unpacked
 			listed := func(name string) bool { return slices.Contains(names, name) }
 			names = append(names, slices.DeleteFunc(forms[0].Forms(), listed)...)
 		case !info.Mode.IsRegular():
 		case !found:
 			total, found = info, true
+			plain = i == 0 && forms[0].Compression == layout.NoCompression
 		case names[i] == names[0]+string(format) && looksFinished(total, info):
+			total.Size = min(total.Size, info.Size)
+			plain = false
 		default:
+			plain = false
 			total.Size += info.Size
 			if info.ModTime.Before(total.ModTime) {
 				total.ModTime = info.ModTime
@@ -59,9 +62,9 @@ func (d *Dir) statGeneration(forms []layout.File, format layout.Compression) (fi
 		}
 	}
 	if !found {
-		return total, fs.ErrNotExist
+		return total, false, fs.ErrNotExist
 	}
-	return total, nil
+	return total, plain, nil
 }
 
 // formsOf returns the names under which a listed file may exist by now, the plain one first. A rebuild can take minutes, and a tool

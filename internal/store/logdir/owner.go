@@ -150,6 +150,7 @@ func mostLenient(templates []LogTemplate) LogTemplate {
 		o.KeepFiles = widerLimit(o.KeepFiles, t.Options.KeepFiles)
 		o.MaxAge = widerLimit(o.MaxAge, t.Options.MaxAge)
 		o.MaxTotalSize = widerLimit(o.MaxTotalSize, t.Options.MaxTotalSize)
+		o.inBudget = o.inBudget && t.Options.inBudget
 		if o.Compression != t.Options.Compression {
 			o.Compression = layout.NoCompression
 		}

@@ -31,13 +31,16 @@ func (d *Dir) activeFile(name string) journal.FileRange {
 
 // planHousekeeping returns the housekeeping plan for the log of an active file, and records in entry the generations that the
 // plan deletes.
-func (d *Dir) planHousekeeping(
-	entry *journal.Entry, active journal.FileRange, opts FileOptions, listing listCache,
-) *housekeepingPlan {
+func (d *Dir) planHousekeeping(entry *journal.Entry, active journal.FileRange, opts FileOptions, pass retentionPass) *housekeepingPlan {
 	p := &housekeepingPlan{root: d.root, path: active.Path, compression: opts.Compression}
 	p.activeGen = cmp.Or(active.Gen, math.MaxUint64)
-	if opts.HasRetention() {
-		p.deleteUpTo, p.err = d.expiredUpTo(active, opts, listing)
+	if opts.hasOwnRetention() {
+		var cut sizeCut
+		p.deleteUpTo, cut, p.err = d.expiredUpTo(active, opts, pass.listing)
+		d.noteCut(cut, pass.listing)
+	}
+	if p.err == nil {
+		p.deleteUpTo = max(p.deleteUpTo, pass.overBudget[active.Path])
 	}
 	if p.deleteUpTo > d.history.Base.RetiredUpTo[active.Path] {
 		entry.Retired = append(entry.Retired, journal.Retirement{Path: active.Path, Gen: p.deleteUpTo})
@@ -45,55 +48,103 @@ func (d *Dir) planHousekeeping(
 	return p
 }
 
-// expiredUpTo returns the generation up to which retention deletes a log's rotated files.
-func (d *Dir) expiredUpTo(active journal.FileRange, opts FileOptions, listing listCache) (upTo uint64, err error) {
+// A retentionPass is what the plans of several logs share.
+type retentionPass struct {
+	listing    listCache
+	overBudget map[string]uint64 // by log, the newest generation that Keep.Size deletes
+}
+
+// partialPass returns a pass over some logs, which leaves Keep.Size alone.
+func (d *Dir) partialPass() retentionPass { return retentionPass{listing: d.newListCache()} }
+
+// wholePass returns a pass over logs, which are all that retention may touch.
+func (d *Dir) wholePass(logs map[string]FileOptions) retentionPass {
+	listing := d.newListCache()
+	return retentionPass{listing, d.cutToKeep(logs, listing)}
+}
+
+// A generation is a rotated file, in all its forms, that retention may delete.
+type generation struct {
+	log, path         string
+	number            uint64
+	size              int64
+	writtenAt         time.Time
+	awaitsCompression bool
+}
+
+func (g generation) countedSize() int64 {
+	if g.awaitsCompression {
+		return 0
+	}
+	return g.size
+}
+
+// generations returns the rotated files of a log that retention may delete, oldest first.
+func (d *Dir) generations(active journal.FileRange, opts FileOptions, listing listCache) (all []generation, err error) {
 	files, err := listing.rotatedFiles(active.Path)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	next := max(active.Gen, d.history.Base.NextGen(active.Path))
 	files = slices.DeleteFunc(files, func(f layout.File) bool {
 		tooNew := f.Number >= next && (active.Gen > 0 || f.Scheme != layout.SchemeNative)
 		return !f.MayBeNative() || tooNew
 	})
-	now := d.opts.Clock()
-	kept := 0
-	total := active.To
-	for _, forms := range slices.Backward(groupByNumber(files)) {
-		f := forms[0]
-		info, err := d.statGeneration(forms, opts.Compression)
+	compresses := d.willCompress(active.Path, opts)
+	for _, forms := range groupByNumber(files) {
+		info, plain, err := d.statGeneration(forms, opts.Compression)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return 0, fmt.Errorf("stat rotated file: %w", err)
+			return nil, fmt.Errorf("stat rotated file: %w", err)
 		}
-		kept++
-		total += info.Size
-		tooMany := opts.KeepFiles > 0 && kept > opts.KeepFiles
-		tooLarge := opts.MaxTotalSize > 0 && total > opts.MaxTotalSize
-		switch {
-		case tooMany || tooLarge:
-			return max(upTo, f.Number), nil
-		case opts.MaxAge > 0 && now.Sub(info.ModTime) > opts.MaxAge:
-			upTo = max(upTo, f.Number)
-		case info.ModTime.After(now): // its age is unknown, so it expires with the next generation
-		default:
-			upTo = 0 // an unexpired file protects all later generations, even if a clock change makes them look older
-		}
+		all = append(all, generation{active.Path, forms[0].Path, forms[0].Number, info.Size, info.ModTime, plain && compresses})
 	}
-	return upTo, nil
+	return all, nil
+}
+
+// willCompress reports whether a log's plain files can be expected to shrink. On a full disk they cannot.
+func (d *Dir) willCompress(name string, opts FileOptions) bool {
+	working := d.housekeeper != nil && d.err == nil
+	return working && opts.Compression != layout.NoCompression && !d.housekeeper.isFailing(name)
+}
+
+// expiredUpTo returns the generation up to which a log's own limits delete its rotated files, and the part of MaxTotalSize in that.
+func (d *Dir) expiredUpTo(active journal.FileRange, opts FileOptions, listing listCache) (upTo uint64, cut sizeCut, err error) {
+	files, err := d.generations(active, opts, listing)
+	if err != nil {
+		return 0, cut, err
+	}
+	if extra := len(files) - opts.KeepFiles; opts.KeepFiles > 0 && extra > 0 {
+		upTo = files[extra-1].number
+		files = files[extra:]
+	}
+	now := d.opts.Clock()
+	for _, g := range files {
+		if g.writtenAt.After(now) {
+			continue // its age is unknown, so it expires with the next generation
+		}
+		if opts.MaxAge == 0 || now.Sub(g.writtenAt) <= opts.MaxAge {
+			break // an unexpired file protects all later generations, even if a clock change makes them look older
+		}
+		upTo = g.number
+	}
+	if opts.MaxTotalSize > 0 {
+		files = slices.DeleteFunc(files, func(g generation) bool { return g.number <= upTo })
+		cut = d.ownLimit(active.Path, active.To, files, opts).cut()
+	}
+	return max(upTo, cut.upTo[active.Path]), cut, nil
 }
 
 // applyRetention applies retention to some logs, and schedules the compression of their remaining rotated files.
-func (d *Dir) applyRetention(logs map[string]FileOptions) error {
+func (d *Dir) applyRetention(logs map[string]FileOptions, pass retentionPass) error {
 	entry := &journal.Entry{}
-	listing := d.newListCache()
 	var plans []*housekeepingPlan
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
-		p := d.planHousekeeping(entry, d.activeFile(name), logs[name], listing)
+		p := d.planHousekeeping(entry, d.activeFile(name), logs[name], pass)
 		// Skip unused logs that need no work. There may be more than the queue holds.
-		if d.files[name] != nil || p.hasWork(listing) {
+		if d.files[name] != nil || p.hasWork(pass.listing) {
 			plans = append(plans, p)
 		}
 	}
@@ -123,7 +174,7 @@ func (d *Dir) applyStartRetention() error {
 		return nil
 	}
 	defer clear(d.unswept)
-	return d.applyRetention(d.unswept)
+	return d.applyRetention(d.unswept, d.partialPass())
 }
 
 func (p *housekeepingPlan) hasWork(listing listCache) bool {
@@ -140,11 +191,11 @@ func (p *housekeepingPlan) hasWork(listing listCache) bool {
 // missing.
 func (d *Dir) reclaimSpace() (deleted bool) {
 	logs := d.retentionAtOpen()
-	listing := d.newListCache()
+	pass := d.wholePass(logs)
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		entry := &journal.Entry{}
-		p := d.planHousekeeping(entry, d.activeFile(name), logs[name], listing)
-		p.listing = listing
+		p := d.planHousekeeping(entry, d.activeFile(name), logs[name], pass)
+		p.listing = pass.listing
 		old, err := p.cleanAndList(nil)
 		if p.err != nil || p.deleteUpTo == 0 || err != nil {
 			continue

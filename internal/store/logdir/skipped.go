@@ -1,6 +1,7 @@
 package logdir
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
@@ -10,8 +11,8 @@ import (
 
 const skippedVersion = 1
 
-// skippedLogs lists the logs that have been reported as RetentionSkipped. It is saved, so that a user's file does not cause
-// a warning in every job.
+// skippedLogs lists the logs and files that have been reported as RetentionSkipped or SizeExceeded. It is saved, so that one file
+// does not cause a warning in every job.
 type skippedLogs struct {
 	Version int      `json:"version"`
 	Names   []string `json:"logs"` // sorted
@@ -27,8 +28,21 @@ const (
 
 // reportSkipped warns about each log that keeps expired files, unless that was done before.
 func (d *Dir) reportSkipped(logs []classifiedLog, listing listCache) {
-	logs = slices.DeleteFunc(slices.Clone(logs), func(log classifiedLog) bool { return !log.keepsExpiredFiles })
-	if len(logs) == 0 {
+	events := map[string]Event{}
+	for _, log := range logs {
+		switch {
+		case log.keepsExpiredFiles && log.status == logShared:
+			events[log.name] = Event{Kind: RetentionSkipped, Detail: sharedAdvice}
+		case log.keepsExpiredFiles:
+			events[log.name] = Event{Kind: RetentionSkipped, Detail: foreignAdvice}
+		}
+	}
+	d.reportOnce(events, listing)
+}
+
+// reportOnce reports events, by the name of their log or file, except for the names that this or an earlier start has reported.
+func (d *Dir) reportOnce(events map[string]Event, listing listCache) {
+	if len(events) == 0 {
 		return
 	}
 	path := layout.StatePath(d.path, layout.SparedFile)
@@ -36,16 +50,14 @@ func (d *Dir) reportSkipped(logs []classifiedLog, listing listCache) {
 		_, _ = statefile.Load(path, skippedVersion, &d.skipped) // after an error the warnings are repeated
 	}
 	var names []string
-	for _, log := range logs {
-		if _, reported := slices.BinarySearch(d.skipped.Names, log.name); reported {
+	for _, name := range slices.Sorted(maps.Keys(events)) {
+		if _, reported := slices.BinarySearch(d.skipped.Names, name); reported {
 			continue
 		}
-		advice := foreignAdvice
-		if log.status == logShared {
-			advice = sharedAdvice
-		}
-		d.opts.OnEvent(Event{Kind: RetentionSkipped, Path: d.absPath(log.name), Detail: advice})
-		names = append(names, log.name)
+		e := events[name]
+		e.Path = d.absPath(name)
+		d.opts.OnEvent(e)
+		names = append(names, name)
 	}
 	if len(names) == 0 {
 		return

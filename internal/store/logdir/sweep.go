@@ -20,7 +20,7 @@ type LogTemplate struct {
 	Options FileOptions
 	// MayOwn reports whether no other handler has opened a file that matches Path.
 	MayOwn func(name string) bool
-	// OnExpired is called from Maintain or Recover when a File is closed permanently because nothing was written to it for MaxAge.
+	// OnExpired is called, between two commits, when a File is closed permanently: it was idle for MaxAge, or Keep needs its room.
 	OnExpired func(name string)
 
 	foundLogs []string // the logs whose names matched at the start; the journal may lack some, as after a rebuild
@@ -46,11 +46,16 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 // sweepRetention applies retention to all logs: those that are open, and those of the templates.
 //
 //	a template's log is  the sweep
-//	owned                rotates its active file if that is idle, and applies the template's limits
+//	owned                rotates its active file if that is idle or due for Keep, and applies the template's limits
 //	shared               does the same with the widest limits; it warns once if only narrower ones would delete
 //	foreign              deletes nothing; if files have expired, it warns once and removes the log from the catalog
 //	gone                 removes it from the catalog, if it was retention that deleted its files
 func (d *Dir) sweepRetention() error {
+	d.limits.recount, d.limits.behind = false, false
+	select {
+	case <-d.housekeeper.progress: // this pass sees the result
+	default:
+	}
 	optionsByLog := map[string]FileOptions{}
 	for name, f := range d.files {
 		optionsByLog[name] = f.opts
@@ -65,6 +70,7 @@ func (d *Dir) sweepRetention() error {
 			d.disown(entry, log.name)
 		}
 	}
+	due := d.dueForKeep(logs)
 	for _, log := range logs {
 		if log.status != logForeign {
 			d.forgetIfDeleted(entry, log.name, listing)
@@ -73,12 +79,16 @@ func (d *Dir) sweepRetention() error {
 			continue
 		}
 		template := mostLenient(log.templates)
-		rotated, err := d.rotateIfIdle(entry, log.name, template, listing)
-		if err != nil {
-			return err
+		rotated := false
+		if due[log.name] || d.isIdle(log.name, template.Options.MaxAge) {
+			var err error
+			rotated, err = d.rotateAndClose(entry, log.name, template, listing)
+			if err != nil {
+				return err
+			}
 		}
 		older, _ := listing.rotatedFiles(log.name) // as listed before that rotation
-		if rotated || len(older) > 0 {
+		if rotated || len(older) > 0 || template.Options.inBudget {
 			optionsByLog[log.name] = template.Options
 		}
 	}
@@ -86,7 +96,7 @@ func (d *Dir) sweepRetention() error {
 		return err
 	}
 	maps.DeleteFunc(optionsByLog, func(_ string, opts FileOptions) bool { return !opts.needsHousekeeping() })
-	return d.applyRetention(optionsByLog)
+	return d.applyRetention(optionsByLog, d.wholePass(optionsByLog))
 }
 
 // A classifiedLog is a log whose name matches a template.
@@ -146,12 +156,12 @@ func (d *Dir) mayNeedHousekeeping(name string, opts FileOptions, listing listCac
 		return false
 	}
 	rotated, _ := listing.rotatedNames(name)
-	return len(rotated) > 0 || d.isIdle(name, opts.MaxAge)
+	return opts.inBudget || len(rotated) > 0 || d.isIdle(name, opts.MaxAge)
 }
 
 // hasExpiredFiles reports whether the options would delete a file of a log.
 func (d *Dir) hasExpiredFiles(name string, opts FileOptions, listing listCache) bool {
-	upTo, _ := d.expiredUpTo(d.activeFile(name), opts, listing)
+	upTo, _, _ := d.expiredUpTo(d.activeFile(name), opts, listing)
 	return upTo > 0 || d.isIdle(name, opts.MaxAge)
 }
 
@@ -164,10 +174,9 @@ func (d *Dir) isIdle(name string, maxAge time.Duration) bool {
 	return err == nil && info.Mode.IsRegular() && d.opts.Clock().Sub(info.ModTime) > maxAge
 }
 
-// rotateIfIdle rotates a file that has not been written for MaxAge, without creating a successor, so that retention deletes it
-// like any rotated file.
-func (d *Dir) rotateIfIdle(entry *journal.Entry, name string, template LogTemplate, listing listCache) (rotated bool, err error) {
-	if !d.isIdle(name, template.Options.MaxAge) || d.renameBlocked(name) {
+// rotateAndClose rotates a template's file without creating a successor, so that retention can delete all of its log.
+func (d *Dir) rotateAndClose(entry *journal.Entry, name string, template LogTemplate, listing listCache) (rotated bool, err error) {
+	if d.renameBlocked(name) {
 		return false, nil
 	}
 	if err := d.syncAll(); err != nil {

@@ -1,0 +1,123 @@
+package logdir
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Keep bounds several logs together: those whose options come from [Keep.Cover]. A zero field sets no limit.
+type Keep struct {
+	Age  time.Duration
+	Size int64
+}
+
+// MinKeepSize is the smallest Keep.Size that works, since one record may take a quarter of it.
+const MinKeepSize = 1 << 20
+
+// maxKeepRotateSize is the largest file that Keep makes. It is below maxAwaitedSize.
+const maxKeepRotateSize = 100 << 20
+
+// Cover returns the options of one of n handlers that k bounds. It adds the rotation that o lacks.
+//
+// A file spans at most a twentieth of the age. The active files of n fixed paths take at most a quarter of the size; see
+// dueForKeep for those of templates.
+func (k Keep) Cover(o FileOptions, n int) FileOptions {
+	o.inBudget = k.Size > 0
+	o.sizedByKeep = o.inBudget && o.RotateSize == 0 && o.RotateEvery == 0
+	if o.sizedByKeep {
+		o.RotateSize = min(k.Size/int64(max(16, 4*n)), maxKeepRotateSize)
+	}
+	if k.Age > 0 {
+		o.MaxAge = k.Age
+		o.RotateEvery = cmp.Or(o.RotateEvery, min(max(k.Age/20, time.Second), 24*time.Hour))
+	}
+	return o
+}
+
+// cutToKeep returns, by log, the newest generation that Keep.Size deletes. logs must have all logs of the budget.
+func (d *Dir) cutToKeep(logs map[string]FileOptions, listing listCache) map[string]uint64 {
+	size := d.opts.Keep.Size
+	if size == 0 {
+		return nil
+	}
+	l := sizeLimit{bytes: size, minLeft: size / 2}
+	for _, name := range slices.Sorted(maps.Keys(logs)) {
+		o := logs[name]
+		if !o.inBudget {
+			continue
+		}
+		info, _ := d.root.Lstat(name) // a log may have no active file
+		active := d.countedActiveSize(name, info.Size, o)
+		l.active += active
+		if !o.sizedByKeep && name != d.opts.MainLog {
+			l.minLeft += active // it may grow to any size, and must not displace all of the main log
+		}
+		files, _ := d.generations(d.activeFile(name), o, listing) // what cannot be read is kept
+		for i := len(files) - 2; i >= 0; i-- {
+			if files[i].writtenAt.After(files[i+1].writtenAt) {
+				files[i].writtenAt = files[i+1].writtenAt // the numbers decide, or a changed clock would leave a hole
+			}
+		}
+		l.files = append(l.files, files...)
+	}
+	slices.SortStableFunc(l.files, func(a, b generation) int { return d.deletionOrder(a).Compare(d.deletionOrder(b)) })
+	c := l.cut()
+	d.limits.credit = min(max(l.highWater()-c.used, size/64), size/8)
+	d.noteCut(c, listing)
+	return c.upTo
+}
+
+// deletionOrder returns the time by which a file takes its turn. Among files that end with the same commit, the main log's is
+// written first, but must go last: the readers depend on it.
+func (d *Dir) deletionOrder(g generation) time.Time {
+	if g.log == d.opts.MainLog {
+		return g.writtenAt.Add(100 * time.Millisecond)
+	}
+	return g.writtenAt
+}
+
+// dueForKeep returns the logs of templates whose active file must be rotated, because only rotated files are compressed and
+// deleted. Those are the files that are older than what Keep.Size has already deleted, and the largest ones once all together
+// take a quarter of it.
+func (d *Dir) dueForKeep(logs []classifiedLog) map[string]bool {
+	if d.opts.Keep.Size == 0 || len(logs) == 0 {
+		return nil
+	}
+	s := d.history.Base
+	var deletedUpTo, total int64
+	for name, at := range s.TimeCoverage.DeletedUpTo {
+		if at > deletedUpTo && d.optionsOf(name).inBudget {
+			deletedUpTo = at
+		}
+	}
+	due := map[string]bool{}
+	sizes := map[string]int64{}
+	for _, log := range logs {
+		if !log.hasTemplate() {
+			continue
+		}
+		o := mostLenient(log.templates).Options
+		info, err := d.root.Lstat(log.name)
+		replaced := d.files[log.name] != nil && info.ID.Inode != s.Files[log.name].Inode
+		if !o.inBudget || err != nil || !info.Mode.IsRegular() || replaced {
+			continue
+		}
+		outdated := max(s.TimeCoverage.WrittenAt[log.name], info.ModTime.UnixMilli()) < deletedUpTo
+		due[log.name] = outdated || o.isOversized(info.Size)
+		if o.sizedByKeep && !due[log.name] {
+			sizes[log.name] = info.Size
+			total += info.Size
+		}
+	}
+	if total <= d.opts.Keep.Size/4 {
+		return due
+	}
+	largestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(sizes[b], sizes[a]), cmp.Compare(a, b)) }
+	for _, name := range slices.SortedFunc(maps.Keys(sizes), largestFirst) {
+		due[name] = total > d.opts.Keep.Size/8
+		total -= sizes[name]
+	}
+	return due
+}
