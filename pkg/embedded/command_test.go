@@ -124,11 +124,15 @@ func TestCommandStdoutCaptureAndUsageErrors(t *testing.T) {
 }
 
 // A worker that prints more than a pipe holds outlives its master, and the next master has every line.
-func TestCommandOutlivesItsMaster(t *testing.T) { testCommandOutlivesItsMaster(t, "") }
+func TestCommandOutlivesItsMaster(t *testing.T) { testCommandOutlivesItsMaster(t, "TEE_TO_PIPE=") }
 
-func TestCommandWithTeeToPipeOutlivesItsMaster(t *testing.T) { testCommandOutlivesItsMaster(t, "1") }
+func TestCommandWithTeeToPipeOutlivesItsMaster(t *testing.T) {
+	testCommandOutlivesItsMaster(t, "TEE_TO_PIPE=1")
+}
 
-func testCommandOutlivesItsMaster(t *testing.T, teeToPipe string) {
+func TestCommandWithTTYOutlivesItsMaster(t *testing.T) { testCommandOutlivesItsMaster(t, "WITH_TTY=1") }
+
+func testCommandOutlivesItsMaster(t *testing.T, variable string) {
 	needsRelay(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -138,7 +142,7 @@ func testCommandOutlivesItsMaster(t *testing.T, teeToPipe string) {
 	testutil.Must(t, errors.Join(syscall.Mkfifo(begin, 0o600), syscall.Mkfifo(printed, 0o600)))
 	const lines = 20000
 	script := fmt.Sprintf(`cat "$BEGIN"; seq %d; : >"$PRINTED"`, lines)
-	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "BEGIN="+begin, "PRINTED="+printed, "SCRIPT="+script, "TEE_TO_PIPE="+teeToPipe)
+	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "BEGIN="+begin, "PRINTED="+printed, "SCRIPT="+script, variable)
 	master.Line()
 	master.Kill()
 	master.Wait()

@@ -13,7 +13,11 @@ import (
 )
 
 // A worker that may not read its token logs through standard error, and its records keep their fields.
-func TestWorkerOfAnotherUserLogsViaStderr(t *testing.T) {
+func TestWorkerOfAnotherUserLogsViaStderr(t *testing.T) { testWorkerOfAnotherUser(t, false) }
+
+func TestWorkerOfAnotherUserLogsViaTTY(t *testing.T) { testWorkerOfAnotherUser(t, true) }
+
+func testWorkerOfAnotherUser(t *testing.T, tty bool) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
@@ -22,6 +26,7 @@ func TestWorkerOfAnotherUserLogsViaStderr(t *testing.T) {
 	m := start(t, testConfig(dir))
 	cmd := m.Command(t.Context(), "w1", os.Args[0])
 	cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=worker", "LOGBRAID_FIELDS=trial=17")
+	cmd.TTY = tty
 	public, err := os.MkdirTemp("", "worker") // only its owner may enter the test's directories
 	testutil.Must(t, err)
 	defer os.RemoveAll(public)

@@ -47,6 +47,7 @@ func roleMaster() {
 	if script := os.Getenv("SCRIPT"); script != "" && err == nil {
 		cmd := m.Command(context.Background(), "w1", "sh", "-c", script)
 		cmd.Tee = os.Getenv("TEE_TO_PIPE") != ""
+		cmd.TTY = os.Getenv("WITH_TTY") != ""
 		if cmd.Tee {
 			testutil.Value(cmd.StdoutPipe())
 		}

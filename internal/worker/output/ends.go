@@ -25,6 +25,8 @@ type Options struct {
 	// OutputTTY makes stdout and stderr terminals that carry only output, byte for byte. The command keeps our stdin and
 	// /dev/tty.
 	OutputTTY bool
+	// MirrorTerminal makes those terminals like our own streams: of the same size, and one for both if ours are one file.
+	MirrorTerminal bool
 	// OutliveTee keeps the command's streams open when a reader of the Tee has closed its pipe, so that they are still
 	// logged.
 	OutliveTee bool
@@ -68,13 +70,19 @@ func OpenPipes(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err
 	case o.PerProcess:
 		open = passCredSocketPair
 	case o.OutputTTY:
-		open = openOutputTerminal
+		open = func() (r, w *os.File, err error) {
+			r, w, err = openOutputTerminal(o.MirrorTerminal)
+			if err != nil {
+				return nil, nil, fmt.Errorf("open a pseudo-terminal: %w", err)
+			}
+			return r, w, nil
+		}
 	}
 	for i, unset := range []bool{cmd.Stdout == nil, cmd.Stderr == nil} {
 		if !unset {
 			continue
 		}
-		if o.OutputTTY && len(theirs) == 1 && sameFile(os.Stdout, os.Stderr) {
+		if o.MirrorTerminal && len(theirs) == 1 && sameFile(os.Stdout, os.Stderr) {
 			cmd.Stderr = cmd.Stdout // sharing one terminal preserves their order
 			continue
 		}

@@ -32,13 +32,13 @@ func openTerminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
 	return ours, theirs, nil
 }
 
-// openOutputTerminal replaces os.Pipe for Options.OutputTTY. The terminal has the size of our own, if we have one.
-func openOutputTerminal() (ours, theirs *os.File, err error) {
+// openOutputTerminal replaces os.Pipe for Options.OutputTTY. With mirror, the terminal has the size of our own, if we have one.
+func openOutputTerminal(mirror bool) (ours, theirs *os.File, err error) {
 	ours, theirs, err = pty.Open()
 	if err != nil {
 		return nil, nil, err
 	}
-	if pty.InheritSize(os.Stdout, ours) != nil && pty.InheritSize(os.Stderr, ours) != nil {
+	if !mirror || pty.InheritSize(os.Stdout, ours) != nil && pty.InheritSize(os.Stderr, ours) != nil {
 		_ = pty.Setsize(ours, &wideTerminalSize)
 	}
 	if _, err := term.MakeRaw(int(theirs.Fd())); err != nil {

@@ -12,7 +12,9 @@ func openTerminal(*exec.Cmd) (ours, theirs *os.File, err error) {
 	return nil, nil, errors.ErrUnsupported
 }
 
-func openOutputTerminal() (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
+func openOutputTerminal(bool) (ours, theirs *os.File, err error) {
+	return nil, nil, errors.ErrUnsupported
+}
 
 func fileID(f *os.File) string { return platform.PipeIdentity(f) }
 

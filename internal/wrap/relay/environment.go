@@ -42,12 +42,18 @@ func (e environment) with(name, value string) environment {
 	return e
 }
 
-func (e environment) withCapturedOutput(ends []output.ReadEnd) environment {
+// withCapturedOutput names the streams that are logged. It leaves out a terminal that stands in for the user's, so that the
+// command treats it as that.
+func (e environment) withCapturedOutput(ends []output.ReadEnd, o output.Options) environment {
 	for _, end := range ends {
+		id := end.WriteEndID
+		if o.OutputTTY && !o.MirrorTerminal {
+			id = end.TerminalID
+		}
 		if end.IsStderr {
-			e = e.with(stderrVariable, end.WriteEndID)
+			e = e.with(stderrVariable, id)
 		} else {
-			e = e.with(stdoutVariable, end.WriteEndID)
+			e = e.with(stdoutVariable, id)
 		}
 	}
 	return e
