@@ -23,6 +23,9 @@ class Destination(NamedTuple):
     def pack(self) -> list[Any]:
         return list(self)
 
+    def pack_for_json(self) -> list[Any]:
+        return [self.job and self.job.fields(), *self[1:]]
+
     @classmethod
     def unpack(cls, packed: list[Any]) -> Destination:
         destination = cls(*packed)

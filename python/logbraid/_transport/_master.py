@@ -37,6 +37,14 @@ class Job(NamedTuple):
     urls: tuple[str, ...]
     cwd: str  # of the paths in urls and in settings
     app: str
+    keep: str = ""
+
+    def fields(self) -> tuple[Any, ...]:
+        """Leave out an unused keep, since a child may have a release of this module without that field."""
+        return tuple(self) if self.keep else self[:-1]
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Job, self.fields()
 
 
 # The rule for where records go is in internal/broker/destination; a test holds the lists equal.
@@ -61,13 +69,13 @@ def is_wrappers_log(directory: str) -> bool:
     return bool(state) and os.path.realpath(directory) == os.path.realpath(os.path.dirname(state))
 
 
-def new_job(directory: str = "", urls: tuple[str, ...] = ()) -> Job:
+def new_job(directory: str = "", urls: tuple[str, ...] = (), keep: str = "") -> Job:
     script = sys.argv[0] if getattr(sys, "argv", None) else ""
     if os.path.basename(script) == "__main__.py":
         script = os.path.dirname(script)
     app = os.path.splitext(os.path.basename(script))[0]
     cwd = _working_directory()
-    return Job(directory and os.path.abspath(directory), urls, cwd, app if app[:1].isalnum() else "python")
+    return Job(directory and os.path.abspath(directory), urls, cwd, app if app[:1].isalnum() else "python", keep)
 
 
 def _working_directory() -> str:
@@ -134,7 +142,7 @@ class Master:
         import subprocess
 
         command = [_binary.find(), "python", "serve", f"--dir={job.dir}" if job.dir else "--send"]
-        command += [f"--script={job.app}"]
+        command += [f"--script={job.app}", *([f"--keep={job.keep}"] if job.keep else [])]
         env = {**os.environ, "_LOGBRAID_SCRIPT": _script()}
         urls = " ".join(map(_escape_spaces, job.urls))
         if job.urls:  # not as flags: a URL may hold a key, and every account can read a command line

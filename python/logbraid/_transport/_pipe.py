@@ -76,8 +76,12 @@ def has_reached_server() -> bool:
 
 def use(new: Job, directory: str = "") -> None:
     """Make new the job of this process. directory is its relay's, if a parent has started one."""
-    if not _lock.call(_use_locked, new, directory) and job and new.urls not in ((), job.urls):
+    if _lock.call(_use_locked, new, directory) or not job:
+        return
+    if new.urls not in ((), job.urls):
         _notice.once(f"the log in {job.dir} is open already: its handler URLs stay as they are")
+    if new.keep not in ("", job.keep):
+        _notice.once(f"the log in {job.dir} is open already: keep does not change its limit")
 
 
 def _use_locked(new: Job, directory: str) -> bool:
