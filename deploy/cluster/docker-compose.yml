@@ -3,7 +3,7 @@
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #
 # Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT,
-# ALERT, ALERT_LEVEL, STUCK_AFTER, BATCH_WAIT, STREAM_KEEP, EXTRA_HANDLERS.
+# ALERT, ALERT_LEVEL, STUCK_AFTER, BATCH_WAIT, KEEP (for each collector), STREAM_KEEP, EXTRA_HANDLERS.
 # REMOTE_LISTEN does not apply: the cluster has no port for other machines.
 # PARTITIONS_4 is for a fourth collector, which --profile fourth starts.
 # The status pages are not published. To open one on the host, give its collector ports: ["127.0.0.1:9464:9464"] in
@@ -68,6 +68,7 @@ x-collector-environment: &collector-environment
   LOGBRAID_STREAM_REPLICAS: "3"
   LOGBRAID_STREAMS_ON_DISK: "12" # up to four streams of three replicas share the log's disk: docs/reference/limits.md#disk-space
   # Defaults, so that LOGBRAID_ALERT and the others still apply if your env_file or image sets them.
+  _LOGBRAID_DEFAULT_KEEP: ${KEEP:-} # such as 30d 10GiB; a size replaces the handlers' max_total
   _LOGBRAID_DEFAULT_STREAM_KEEP: ${STREAM_KEEP:-}
   _LOGBRAID_DEFAULT_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
   _LOGBRAID_DEFAULT_ALERT_LEVEL: ${ALERT_LEVEL:-}
@@ -117,7 +118,7 @@ services:
       LOGBRAID_STREAM: ${STREAM_1:-LOGS}
       LOGBRAID_FAILOVER: ${FAILOVER:-false}
       LOGBRAID_DIR: /var/log/logbraid/1
-      LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://1/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector1b:
     <<: *collector
@@ -129,7 +130,7 @@ services:
       LOGBRAID_STREAM: ${STREAM_1:-LOGS}
       LOGBRAID_FAILOVER: "true"
       LOGBRAID_DIR: /var/log/logbraid/1b
-      LOGBRAID_HANDLERS: json://1b/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://1b/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector2:
     <<: *collector
@@ -138,7 +139,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_2:-4-7}/12
       LOGBRAID_DIR: /var/log/logbraid/2
-      LOGBRAID_HANDLERS: json://2/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://2/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector3:
     <<: *collector
@@ -147,7 +148,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_3:-8-11}/12
       LOGBRAID_DIR: /var/log/logbraid/3
-      LOGBRAID_HANDLERS: json://3/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://3/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   collector4:
     <<: *collector
@@ -158,7 +159,7 @@ services:
       <<: *collector-environment
       LOGBRAID_PARTITIONS: ${PARTITIONS_4:-none}/12
       LOGBRAID_DIR: /var/log/logbraid/4
-      LOGBRAID_HANDLERS: json://4/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout?level=warn ${EXTRA_HANDLERS:-}
+      LOGBRAID_HANDLERS: json://4/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true console://stdout?level=warn ${EXTRA_HANDLERS:-}
 
   worker:
     <<: *service

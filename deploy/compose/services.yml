@@ -78,12 +78,13 @@ services:
       # The volumes share a disk, so free space caps the stream's default limit: docs/reference/limits.md#disk-space
       LOGBRAID_STREAMS_ON_DISK: "1"
       # Defaults, so that LOGBRAID_ALERT and the others still apply if your env_file or image sets them.
+      _LOGBRAID_DEFAULT_KEEP: ${KEEP:-} # such as 30d 10GiB; a size replaces the handlers' max_total
       _LOGBRAID_DEFAULT_STREAM_KEEP: ${STREAM_KEEP:-}
       _LOGBRAID_DEFAULT_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
       _LOGBRAID_DEFAULT_ALERT_LEVEL: ${ALERT_LEVEL:-}
       LOGBRAID_HANDLERS: >-
-        json:///var/log/logbraid/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB
-        file:///var/log/logbraid/app.log?rotate=100MiB&compress=zstd&max_total=1GiB
+        json:///var/log/logbraid/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true
+        file:///var/log/logbraid/app.log?rotate=100MiB&compress=zstd&max_total=1GiB&overridable=true
         console://stdout
         ${EXTRA_HANDLERS:-}
       LOGBRAID_HTTP: 0.0.0.0:9464

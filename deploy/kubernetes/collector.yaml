@@ -23,7 +23,8 @@ spec:
         image: logbraid/collector
         env:
         - {name: LOGBRAID_DIR, value: /var/log/logbraid}
-        - {name: LOGBRAID_HANDLERS, value: "json:///var/log/logbraid/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB console://stdout"}
+        # To change the limit, add LOGBRAID_KEEP, such as "30d 8GiB". Its size replaces max_total, and must fit the volume.
+        - {name: LOGBRAID_HANDLERS, value: "json:///var/log/logbraid/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true console://stdout"}
         - {name: LOGBRAID_HTTP, value: "0.0.0.0:9464"}
         - {name: LOGBRAID_CLOSE_TIMEOUT, value: 20s}
         - {name: LOGBRAID_DELIVERY, value: stream}

@@ -20,6 +20,7 @@ type dotEnvSettings struct {
 	AlertLevel string `envconfig:"LOGBRAID_ALERT_LEVEL"`
 	StreamKeep string `envconfig:"LOGBRAID_STREAM_KEEP"`
 	StuckAfter string `envconfig:"LOGBRAID_STUCK_AFTER"`
+	Keep       string `envconfig:"LOGBRAID_KEEP"`
 }
 
 // serviceSettings returns what a service's program would load, given the output of "compose config".
@@ -44,10 +45,10 @@ func TestSettingsComeFromEnvFileThenDotEnv(t *testing.T) {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
 	// What a shell exports for local jobs must not reach the containers.
-	exported := []string{"LOGBRAID_ALERT=shell", "LOGBRAID_ALERT_LEVEL=info", "LOGBRAID_STREAM_KEEP=3h", "LOGBRAID_STUCK_AFTER=3s"}
+	exported := []string{"LOGBRAID_ALERT=shell", "LOGBRAID_ALERT_LEVEL=info", "LOGBRAID_STREAM_KEEP=3h", "LOGBRAID_STUCK_AFTER=3s", "LOGBRAID_KEEP=3d"}
 	const (
-		dotEnv   = "ALERT=dot\nALERT_LEVEL=error\nSTREAM_KEEP=1h\nSTUCK_AFTER=1s\n"
-		envFile  = "LOGBRAID_ALERT=file\nLOGBRAID_ALERT_LEVEL=fatal\nLOGBRAID_STREAM_KEEP=2h\nLOGBRAID_STUCK_AFTER=2s\n"
+		dotEnv   = "ALERT=dot\nALERT_LEVEL=error\nSTREAM_KEEP=1h\nSTUCK_AFTER=1s\nKEEP=1d 1GiB\n"
+		envFile  = "LOGBRAID_ALERT=file\nLOGBRAID_ALERT_LEVEL=fatal\nLOGBRAID_STREAM_KEEP=2h\nLOGBRAID_STUCK_AFTER=2s\nLOGBRAID_KEEP=2d\n"
 		override = `services:
   %[1]s: {env_file: [%[2]q]}
   worker: {env_file: [%[2]q]}
@@ -60,9 +61,9 @@ func TestSettingsComeFromEnvFileThenDotEnv(t *testing.T) {
 		wantOwnStuckAfter     string
 	}{
 		{"neither", "", "", dotEnvSettings{}, ""},
-		{".env", dotEnv, "", dotEnvSettings{"dot", "error", "1h", "1s"}, "1s"},
-		{"env_file", "", envFile, dotEnvSettings{"file", "fatal", "2h", "2s"}, ""},
-		{"both", dotEnv, envFile, dotEnvSettings{"file", "fatal", "2h", "2s"}, "1s"},
+		{".env", dotEnv, "", dotEnvSettings{"dot", "error", "1h", "1s", "1d 1GiB"}, "1s"},
+		{"env_file", "", envFile, dotEnvSettings{"file", "fatal", "2h", "2s", "2d"}, ""},
+		{"both", dotEnv, envFile, dotEnvSettings{"file", "fatal", "2h", "2s", "2d"}, "1s"},
 	}
 	base, err := filepath.Abs("../../deploy/compose/base.yml")
 	testutil.Must(t, err)

@@ -50,8 +50,8 @@ func TestShippedHandlersAreBoundBySize(t *testing.T) {
 			t.Errorf("%s has no file handler", file)
 		}
 		for _, url := range urls {
-			if !strings.Contains(url, "max_total=") || strings.Contains(url, "keep=") {
-				t.Errorf("%s has %s, want max_total and no keep", file, url)
+			if !strings.Contains(url, "max_total=") || strings.Contains(url, "keep=") || !strings.Contains(url, "overridable=true") {
+				t.Errorf("%s has %s, want a max_total that LOGBRAID_KEEP overrides, and no keep", file, url)
 			}
 		}
 	}
