@@ -69,6 +69,14 @@ type Stats struct {
 	ForeignLost uint64 `json:"foreign_lost"` // foreign messages refused for that reason; they are lost
 
 	Handlers []HandlerStats `json:"handlers"` // the files and consoles of Config.Handlers, its exporters, then Extra
+	Log      LogStats       `json:"log"`
+}
+
+// LogStats describes the log files. The figures are a few seconds old, or up to a minute if there are many files.
+type LogStats struct {
+	Bytes  int64     `json:"bytes"`           // on the disk, with rotated files and without the state directory
+	Keep   string    `json:"keep,omitempty"`  // Config.Keep
+	Oldest time.Time `json:"oldest,omitzero"` // the time of the main JSON file's first retained record; zero if there is none
 }
 
 // Counts are counters of what was committed since the start.

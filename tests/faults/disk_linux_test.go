@@ -226,6 +226,19 @@ func TestRetentionOnFullDisk(t *testing.T) {
 	}
 }
 
+// Nothing can be compressed there, so the plain files must count.
+func TestKeepOnFullDisk(t *testing.T) {
+	t.Parallel()
+	disk := tmpfs(t, 24<<20)
+	dir := filepath.Join(disk.Dir, "logs")
+	jobWith(t, dir, "app.jsonl?rotate=200KiB", "seq", "20000")
+	fill(t, disk.Dir)
+	runJob(t, dir, "--keep", "1MiB", "--", "echo", "after")
+	if msgs := retainedMessages(t, dir); len(msgs) < 1000 || msgs[len(msgs)-1] != "after" {
+		t.Errorf("got %d records, want the newest of the first job and that of the second", len(msgs))
+	}
+}
+
 func TestRetentionWithoutRotationWarns(t *testing.T) {
 	t.Parallel()
 	for handler, want := range map[string]bool{

@@ -50,6 +50,7 @@ type View struct {
 	Groups      []groups.Group                        `json:"groups"`     // the most recently appeared first
 	TotalGroups int                                   `json:"all_groups"` // including those omitted from Groups
 	Files       []FileUsage                           `json:"files"`
+	Log         collector.LogStats                    `json:"log"`    // zero without a collector
 	DiskFree    uint64                                `json:"free"`   // bytes free on the disk; 0 if unknown
 	Notice      string                                `json:"missed"` // why Chart, Workers and Groups may lack records, or ""
 }
@@ -103,6 +104,7 @@ func (w *Watcher) View() View {
 	} else if ready {
 		v.Headline, v.OK = r.Headline()
 		v.Started = r.Started
+		v.Log = r.Log
 		v.Written = r.Written + r.Foreign
 		v.Dropped = r.Dropped
 		v.Lost = r.Lost

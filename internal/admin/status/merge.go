@@ -30,6 +30,10 @@ func Merge(reports []Report) Report {
 		since = append(since, r.SinceStart.With().Findings...)
 	}
 	all.Dir = strings.Join(dirs, ", ")
+	all.Log = first.Log
+	for _, r := range reports[1:] {
+		all.Log = addLog(all.Log, r.Log)
+	}
 	all.Parts = PartsOf(reports)
 	mergeRuns(&all, disjoint(reports))
 	all.Verdict = CombinedVerdict(reports)
@@ -225,4 +229,16 @@ func addByKey(sum, counts map[string]uint64) map[string]uint64 {
 		sum[key] += n
 	}
 	return sum
+}
+
+// addLog totals the files of two collectors. Each has a limit of its own, so both are named.
+func addLog(a, b collector.LogStats) collector.LogStats {
+	a.Bytes += b.Bytes
+	if a.Keep+b.Keep != "" {
+		a.Keep = cmp.Or(a.Keep, "none") + " + " + cmp.Or(b.Keep, "none")
+	}
+	if a.Oldest.IsZero() || !b.Oldest.IsZero() && b.Oldest.Before(a.Oldest) {
+		a.Oldest = b.Oldest
+	}
+	return a
 }

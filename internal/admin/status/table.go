@@ -71,12 +71,27 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
+	fmt.Fprintln(w, describeLog(r.Log))
 	overall, since := r.Verdict.String(), r.SinceStart.String()
 	if overall != since {
 		overall += "\nsince this start: " + since
 	}
 	_, err := fmt.Fprintf(w, "%sverdict: %s\n", r.FormatNotes(), overall)
 	return err
+}
+
+// describeLog formats the size of the log files, their limit and their oldest record.
+func describeLog(l collector.LogStats) string {
+	s := fmt.Sprintf("log files: %.1f MiB, ", float64(l.Bytes)/(1<<20))
+	if l.Keep == "" {
+		s += "LOGBRAID_KEEP is not set"
+	} else {
+		s += "limit " + text.Printable(l.Keep)
+	}
+	if !l.Oldest.IsZero() {
+		s += ", oldest record " + l.Oldest.Local().Format(time.DateTime)
+	}
+	return s
 }
 
 // describeLatency formats the median and 99th-percentile latency. Both are 0 if there are no records.

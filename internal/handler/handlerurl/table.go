@@ -32,6 +32,8 @@ type Spec struct {
 
 	ShowRepeats bool // console: do not fold repeated records on a terminal
 
+	Overridable  bool // LOGBRAID_KEEP applies despite the handler's own retention, and replaces its limits of the same kind
+	Uncompressed bool // compress=none, which LOGBRAID_KEEP respects
 }
 
 // An option is a key of a URL's query.
@@ -148,8 +150,13 @@ var optionTable = []option{
 		name: "compress", example: "zstd", kinds: rotatingKinds,
 		set: func(s *Spec, value string) (err error) {
 			s.FileOptions.Compression, err = layout.ParseCompression(value)
+			s.Uncompressed = s.FileOptions.Compression == layout.NoCompression
 			return err
 		},
+	},
+	{
+		name: "overridable", example: "true", kinds: rotatingKinds,
+		set: func(s *Spec, value string) error { return setBool(&s.Overridable, value) },
 	},
 	{
 		name: "header", example: "api-key:secret", kinds: []string{handler.OTLP}, secret: true,

@@ -72,7 +72,9 @@ function show(v) {
   if (aside && v.finished) numbers.push([aside.toLowerCase()])
   $("numbers").replaceChildren(...numbers.flatMap((parts, i) => [i ? " · " : "", make("span", "", ...parts)]))
   $("missed").textContent = v.missed
-  $("free").textContent = [v.free && size(v.free) + " free on the disk", v.files.length > 50 && `the largest 50 of ${v.files.length}`].filter(Boolean).join(", ")
+  const used = v.files.reduce((sum, f) => sum + f.total, 0) || v.log.bytes
+  $("free").textContent = [used && size(used), v.log.keep && "limit " + v.log.keep, v.log.oldest && "oldest record " + clock(v.log.oldest),
+    v.free && size(v.free) + " free on the disk", v.files.length > 50 && `the largest 50 of ${v.files.length}`].filter(Boolean).join(", ")
   $("files").replaceChildren(...v.files.slice(0, 50).map(f => make("p", "", make("span", "", f.name),
     make("small", "", size(f.size) + (f.rotated ? `, and ${f.rotated} rotated: ${size(f.total)} in all` : "")))))
 }
