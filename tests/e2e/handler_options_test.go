@@ -122,3 +122,21 @@ func TestJobsThatShareALogCompareWhatTheirHandlersMean(t *testing.T) {
 	}
 	testutil.Must(t, leader.Close(t.Context()))
 }
+
+func TestSharingJobDoesNotChangeKeep(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	leader, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, Share: true, Keep: "30d"})
+	testutil.Must(t, err)
+	for keep, wantWarning := range map[string]bool{"": false, "30d": false, "1MiB": true} {
+		warnings := new(strings.Builder)
+		cfg := embedded.Config{Dir: dir, Share: true, Keep: keep, Diagnostics: diagnostics.Logfmt(warnings, slog.LevelWarn)}
+		m, err := embedded.Start(t.Context(), cfg)
+		testutil.Must(t, err)
+		testutil.Must(t, m.Close(t.Context()))
+		if got := leader.Stats().Collector.Log.Keep; got != "30d" || strings.Contains(warnings.String(), "LOGBRAID_KEEP") != wantWarning {
+			t.Errorf("%q: got the limit %q and %q, want 30d and a warning: %v", keep, got, warnings, wantWarning)
+		}
+	}
+	testutil.Must(t, leader.Close(t.Context()))
+}

@@ -166,3 +166,45 @@ func TestUsageFollowsRetention(t *testing.T) {
 		}
 	}
 }
+
+// Earlier releases counted every file in full, and deleted from the first that did not fit. An upgrade must delete no more.
+func TestSizeLimitDeletesNoFileThatFits(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 0))
+	for range 2000 {
+		l := sizeLimit{bytes: 100, minLeft: 50, active: r.Int64N(70)}
+		for i := range r.Uint64N(8) {
+			l.files = append(l.files, generation{number: i + 1, size: r.Int64N(1 << r.IntN(8)), awaitsCompression: r.IntN(4) == 0})
+		}
+		c := l.cut()
+		if deleted := len(l.files) - len(c.files); deleted > 0 && (c.used+l.files[deleted-1].size <= l.bytes || c.used < l.minLeft) {
+			t.Fatalf("%+v: deleted %d files and left %d bytes", l, deleted, c.used)
+		}
+	}
+}
+
+// The real housekeeper is slower than this writer.
+func TestWriterWaitsForCompression(t *testing.T) {
+	keep := Keep{Size: 160_000}
+	d := testutil.Value(Open(t.Context(), t.TempDir(), Options{Sync: SyncNever, Keep: keep}))
+	defer d.Close()
+	d.limits.openedAt = time.Time{} // the file system's clock is coarse
+	f := testutil.Value(d.OpenFile("a.log", keep.Cover(FileOptions{Compression: layout.Gzip}, 1)))
+	lines := []byte(randomLines(25))
+	for range 200 {
+		f.Append(lines)
+		began := time.Now()
+		testutil.Must(t, d.Commit(Commit{}))
+		if time.Since(began) >= maxCompressionWait {
+			t.Skip("the machine is so busy that the writer gave up waiting")
+		}
+		var total int64
+		for _, g := range testutil.Value(d.generations(d.activeFile("a.log"), f.opts, d.newListCache())) {
+			if g.number > d.history.Base.RetiredUpTo["a.log"] {
+				total += g.size
+			}
+		}
+		if total += f.committedState.To; total > keep.Size+keep.Size/10 {
+			t.Fatalf("got %d bytes, want at most a tenth more than %d", total, keep.Size)
+		}
+	}
+}
