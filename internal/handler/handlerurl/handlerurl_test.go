@@ -43,7 +43,8 @@ func TestParse(t *testing.T) {
 			FileOptions: logdir.FileOptions{RotateSize: 100 << 20, RotateEvery: 24 * time.Hour, KeepFiles: 7, MaxAge: 30 * 24 * time.Hour, MaxTotalSize: 10 << 30, Compression: layout.Zstd},
 		},
 		"json://x.jsonl?logger=trades.*,orders&logger=!trades.test&app=etl&worker=w1,w2&level=&compress=none": {
-			Kind: handler.JSON, Destination: "x.jsonl", Format: "json", Color: "auto",
+			Uncompressed: true,
+			Kind:         handler.JSON, Destination: "x.jsonl", Format: "json", Color: "auto",
 			Filter: record.Filter{Loggers: []string{"trades.*", "orders", "!trades.test"}, Apps: []string{"etl"}, Workers: []string{"w1", "w2"}},
 		},
 	} {

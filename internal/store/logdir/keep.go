@@ -42,7 +42,9 @@ func (d *Dir) cutToKeep(logs map[string]FileOptions, listing listCache) map[stri
 	if size == 0 {
 		return nil
 	}
-	l := sizeLimit{bytes: size, minLeft: size / 2}
+	// A commit cannot be smaller than one batch. If that takes more than is left above highWater, keep room for the next.
+	reserve := min(max(d.limits.lastCommit-size/25, 0), size/4)
+	l := sizeLimit{bytes: size - reserve, minLeft: size / 2}
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		o := logs[name]
 		if !o.inBudget {

@@ -82,12 +82,13 @@ const (
 
 // limitState is what the passes of retention have found out about the size limits.
 type limitState struct {
-	openedAt time.Time
-	closing  bool  // the next pass may be the last
-	credit   int64 // how many bytes may be committed before Keep.Size needs another pass
-	recount  bool  // a limit is exceeded, and its files will shrink
-	behind   bool  // and the writer should wait for that
-	reported bool  // a file was reported as SizeExceeded
+	openedAt   time.Time
+	closing    bool  // the next pass may be the last
+	credit     int64 // how many bytes may be committed before Keep.Size needs another pass
+	lastCommit int64 // what the last commit took of that
+	recount    bool  // a limit is exceeded, and its files will shrink
+	behind     bool  // and the writer should wait for that
+	reported   bool  // a file was reported as SizeExceeded
 }
 
 // noteCut records what a cut has left to do, and reports a file that keeps the log above its limit.

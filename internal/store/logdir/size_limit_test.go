@@ -208,3 +208,17 @@ func TestWriterWaitsForCompression(t *testing.T) {
 		}
 	}
 }
+
+func TestKeepLeavesRoomForLargeCommits(t *testing.T) {
+	keep := Keep{Size: 50_000}
+	s := newFixture(t, Options{Sync: SyncNever, Keep: keep})
+	lines := randomLines(100)
+	for range 12 {
+		if used := s.Usage().Bytes + int64(len(lines)); used > keep.Size+keep.Size/10 {
+			t.Fatalf("the next commit would make %d bytes, want at most a tenth more than %d", used, keep.Size)
+		}
+		s.add("a.log", keep.Cover(FileOptions{}, 1), lines)
+		s.now = s.now.Add(time.Second)
+		s.must(s.Audit())
+	}
+}
