@@ -230,6 +230,7 @@ func TestReconnectsBehindProxy(t *testing.T) {
 	b.awaitText("#workers", "w1")
 	b.awaitText("#groups-note", "no warnings or errors")
 	b.awaitText("#files", "by/w1.log")
+	b.awaitText("#free", "oldest record")
 	b.awaitText("#live", `first\njob\u202e id=9007199254740993`)
 
 	testutil.Must(t, m.Close(t.Context()))
