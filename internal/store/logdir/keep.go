@@ -103,7 +103,8 @@ func (d *Dir) dueForKeep(logs []classifiedLog) map[string]bool {
 		o := mostLenient(log.templates).Options
 		info, err := d.root.Lstat(log.name)
 		replaced := d.files[log.name] != nil && info.ID.Inode != s.Files[log.name].Inode
-		if !o.inBudget || err != nil || !info.Mode.IsRegular() || replaced {
+		isFile := err == nil && info.Mode.IsRegular()
+		if !o.inBudget || !isFile || replaced {
 			continue
 		}
 		outdated := max(s.TimeCoverage.WrittenAt[log.name], info.ModTime.UnixMilli()) < deletedUpTo

@@ -29,15 +29,15 @@ func (d *Dir) Usage() Usage {
 		files, _ := listing.rotatedFiles(name)
 		for _, f := range append(files, layout.File{Path: name}) {
 			info, err := d.root.Lstat(f.Path)
-			rotated := f.Path != name
-			if err != nil || rotated && f.MayBeNative() && f.Number <= d.history.Base.RetiredUpTo[name] {
+			numbered := f.Path != name && f.MayBeNative()
+			if err != nil || numbered && f.Number <= d.history.Base.RetiredUpTo[name] {
 				continue // it is gone, or about to be
 			}
 			u.Bytes += info.Size
 			if name != d.opts.MainLog || !u.Oldest.IsZero() {
 				continue
 			}
-			if rotated && f.MayBeNative() { // logrotate reuses its names
+			if numbered { // logrotate reuses its names
 				u.oldestFile = f.Path
 			}
 			if u.oldestFile != "" && u.oldestFile == last.oldestFile {
