@@ -13,12 +13,11 @@ import functools
 import json
 import signal
 import sys
-import time
 from typing import Any, Callable
 
 from .._runtime import _processes, _signals
 from .._tasks import _state
-from .._transport import _console, _pipe
+from .._transport import _console, _pipe, _relay
 
 _ASKED, _DAEMON, _REPORTED = "_logbraid_asked", "_logbraid_daemon", "_logbraid_reported"  # of a Popen
 _JOINED = "_logbraid_joined"  # a join is over, so if the child still runs, its parent has waited in vain
@@ -96,16 +95,21 @@ def _reap_if_dying(popen: Any) -> None:
 
     The wait is short, since a child that has called exec has closed its sentinel too.
     """
-    from multiprocessing.connection import wait
-
     try:
-        if popen.returncode is None and hasattr(popen, "sentinel") and wait([popen.sentinel], 0):
+        if popen.returncode is None and hasattr(popen, "sentinel") and _is_closed(popen.sentinel):
             for _ in range(50):
                 if popen.poll() is not None:
                     return
-                time.sleep(0.005)
+                _relay.unpatched("time").sleep(0.005)
     except (OSError, ValueError) as error:
         _signals.reraise(error)  # else the program has closed the sentinel
+
+
+def _is_closed(sentinel: int) -> bool:
+    """Under gevent and eventlet, multiprocessing's wait raises in a signal handler."""
+    from multiprocessing.connection import wait
+
+    return bool(wait([sentinel], 0) if sys.platform == "win32" else _relay.poll(sentinel, write=False))
 
 
 def _report(popen: Any) -> None:

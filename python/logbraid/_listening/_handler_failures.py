@@ -3,13 +3,13 @@ from __future__ import annotations
 
 import logging
 import threading
-from time import monotonic
 
 from .._masking import _filters, _masks
 from .._records._encode import safe_str
 from .._runtime import _fork, _locks, _signals
-from .._transport import _notice
+from .._transport import _notice, _relay
 
+_time = _relay.unpatched("time")
 _INTERVAL = 60.0  # seconds between two reports of a kind
 
 
@@ -24,12 +24,12 @@ class _Kind:
         self.text = text
         self.lock = threading.RLock()
         self.unreported = 0
-        self.reported_at = monotonic()
+        self.reported_at = _time.monotonic()
 
     def report_count(self) -> None:
         with _locks.unless_finalizing(self.lock):
             count, self.unreported = self.unreported, 0
-            self.reported_at = monotonic()
+            self.reported_at = _time.monotonic()
         if count:
             report(f"{self.text} for {count} more record{'s' if count > 1 else ''}")
 
@@ -50,7 +50,7 @@ def note(source: str, error: BaseException, record: logging.LogRecord, handlers:
         return report(kind.text if text is None else f"{kind.text}: {text}")
     with _locks.unless_finalizing(kind.lock):
         kind.unreported += 1
-    if monotonic() - kind.reported_at >= _INTERVAL:
+    if _time.monotonic() - kind.reported_at >= _INTERVAL:
         kind.report_count()
 
 

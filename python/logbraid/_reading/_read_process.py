@@ -7,6 +7,7 @@ import sys
 from typing import Any, Iterable, Iterator
 
 from .._transport import _binary, _notice
+from .._transport._relay import system
 
 if sys.platform == "win32":
     from .._runtime._windows import DETACHED as _DETACHED
@@ -43,7 +44,7 @@ class ReadProcess:
         self._errors: list[str] = []  # the lines of the program's error message
         self._status = 0  # stands in for the exit code, which reads as 0 if SIGCHLD is ignored
         self._needs_acks = needs_acks
-        self._owner = os.getpid()
+        self._owner = system.getpid()
         # In a session of its own it outlives Ctrl-C, and saves its checkpoint.
         self._process = subprocess.Popen(
             [_binary.find(), "python", "read", *flags],
@@ -101,7 +102,7 @@ class ReadProcess:
             pass  # the program has ended, and __exit__ checks its exit code
 
     def _stop(self) -> None:
-        left_early = self._process.returncode is None and os.getpid() == self._owner
+        left_early = self._process.returncode is None and system.getpid() == self._owner
         if left_early:
             self.acknowledge()
         # Closing its input is not enough where a forked child may hold a copy. On Windows terminate kills, before the

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import io
 import logging
-import os
-import time
 
 from .._dispatch import _handler
+from .._transport._relay import system, unpatched
 from ._table import Task
 
+_time = unpatched("time")
 _last = 0, ""  # the exception's id and its mark; signal handlers run in one thread
 _cancelled: collections.deque[tuple[float, Task]] = collections.deque(maxlen=64)  # the latest, with their times
 
@@ -23,17 +24,17 @@ def mark(path: str, task: Task, error: BaseException | None = None, cancelled: f
     global _last
     name = f"{path}.{task.id}.cut{'-cancelled' if cancelled else ''}"
     with contextlib.suppress(OSError):
-        with open(name, "wb") as file:
+        with io.FileIO(name, "w") as file:
             file.write(b"+" + task.text)
         if cancelled:
-            os.utime(name, (cancelled, cancelled))
+            system.utime(name, (cancelled, cancelled))
     if error is not None:
         _last = id(error), name
         _handler.on_exception_sent(_note_record)
 
 
 def note_cancelled(task: Task) -> None:
-    _cancelled.append((time.time(), task))
+    _cancelled.append((_time.time(), task))
 
 
 def take_cancelled() -> dict[Task, float]:
@@ -41,7 +42,7 @@ def take_cancelled() -> dict[Task, float]:
 
     Only asyncio's private state tells those from tasks that the program gave up, so their records admit the doubt.
     """
-    tasks = {task: at for at, task in _cancelled.copy() if time.time() - at < 1}
+    tasks = {task: at for at, task in _cancelled.copy() if _time.time() - at < 1}
     _cancelled.clear()
     return tasks
 
@@ -56,4 +57,4 @@ def logged(error: object) -> None:
     """Remove the mark of an exception that is in the log with its task's fields."""
     if id(error) == _last[0] and isinstance(error, (KeyboardInterrupt, SystemExit)):
         with contextlib.suppress(OSError):
-            os.remove(_last[1])
+            system.remove(_last[1])

@@ -33,7 +33,7 @@ from .._listening import _listener
 from .._masking import _masks
 from .._records import _encode
 from .._runtime import _exit_functions, _fork, _locks, _processes, _signals
-from .._runtime._descriptor import Descriptor, release
+from .._runtime._descriptor import Descriptor, release, system
 from .._transport import _notice, _pipe, _relay
 from . import _interrupts, _kept_table
 from ._block import Block
@@ -57,14 +57,18 @@ _programs: set[int] = set()  # the fatal signals that the program has handled or
 
 def path(pid: int) -> str:
     """Return the path of a process's files without a suffix, or "" if there is no relay that would read them."""
-    directory = os.path.join(_relay.directory, "processes")
-    return os.path.join(directory, str(pid)) if _relay.directory and os.path.isdir(directory) else ""
+    directory = f"{_relay.directory}{os.sep}processes"
+    return f"{directory}{os.sep}{pid}" if _relay.directory and _exists(directory) else ""
+
+
+def _exists(name: str) -> bool:
+    return bool(system.access(name, os.F_OK))
 
 
 def keep() -> None:
     """Begin to keep the state of this process. Descendants do so when they open a block."""
     global _set_up
-    new = path(os.getpid())
+    new = path(system.getpid())
     _set_up = True
     if new and new != _path and _relay.trusted():
         _relay.export(WATCHER, os.path.dirname(new))
@@ -89,7 +93,7 @@ def _keep_in(new: str) -> None:
     for suffix in ".context", ".asked", ".signal":  # of an earlier process with this pid
         _remove(new + suffix)
     try:
-        _catch_crashes(faulthandler, os.open(new + ".stack", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
+        _catch_crashes(faulthandler, system.open(new + ".stack", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
     except (OSError, RuntimeError):
         pass  # a death is logged without a stack
 
@@ -100,11 +104,11 @@ def _path_from_ancestor() -> str:
     if not directory:
         return ""
     # After the job the directory is gone, or another account may have made one of that name.
-    if sys.platform != "win32" and os.lstat(os.path.dirname(directory)).st_uid != os.geteuid():
+    if sys.platform != "win32" and system.lstat(os.path.dirname(directory)).st_uid != system.geteuid():
         raise PermissionError
     if _set_up:
         _pipe.connect()  # so that the relay stays for this process, and sees its end at once
-    return path(os.getpid()) or os.path.join(directory, str(os.getpid()))
+    return path(system.getpid()) or os.path.join(directory, str(system.getpid()))
 
 
 def _catch_crashes(faulthandler: Any, fd: int) -> None:
@@ -113,19 +117,19 @@ def _catch_crashes(faulthandler: Any, fd: int) -> None:
         if _ours and _stack.intact():
             _redirect(fd)
         elif not faulthandler.is_enabled() and not _handled_natively():
-            _stack.adopt(os.dup(fd))
+            _stack.adopt(system.dup(fd))
             _move_up()
             options = {"c_stack": False} if sys.version_info >= (3, 14) else {}  # which may hang in a broken process
             _ours = _keep_handlers(lambda: faulthandler.enable(_stack.fd, all_threads=False, **options))
             if _ours:
                 _hide(faulthandler)
     finally:
-        os.close(fd)
+        system.close(fd)
 
 
 def _redirect(fd: int) -> None:
     """Give faulthandler another file. Disabling it would undo the signal handlers that the program has set since."""
-    _relay.system.dup2(fd, _stack.fd, inheritable=False)
+    system.dup2(fd, _stack.fd, inheritable=False)
     _stack.own(_stack.fd)
 
 
@@ -134,7 +138,7 @@ def _discard_survived_report() -> None:
 
     Call this at an orderly exit: a relay outside the PID namespace cannot tell that from a death.
     """
-    if _path and os.getpid() == 1:
+    if _path and system.getpid() == 1:
         _touch(_path + ".stack")
 
 
@@ -147,7 +151,7 @@ def _move_up() -> None:
             high = fcntl.fcntl(_stack.fd, getattr(fcntl, "F_DUPFD_CLOEXEC", fcntl.F_DUPFD), 200)  # PyPy lacks the first
         except OSError:
             return  # the limit is lower
-        os.set_inheritable(high, False)
+        system.set_inheritable(high, False)
         _stack.close()
         _stack.own(high)
 
@@ -155,7 +159,7 @@ def _move_up() -> None:
 def _handled_natively() -> bool:
     """Report whether native code handles a fatal signal. A JVM does, for its null checks, which Linux can tell."""
     try:
-        with open("/proc/self/status", "rb") as status:
+        with io.open("/proc/self/status", "rb") as status:
             caught = next(int(line.split()[1], 16) for line in status if line.startswith(b"SigCgt:"))
     except (OSError, StopIteration):
         caught = 0
@@ -220,21 +224,21 @@ def _share_with_parent() -> bool:
     if not (in_joblib and _path and _stack.intact()) or sys.stderr is not sys.__stderr__:
         return False
     try:
-        os.link(_path + ".stack", _path + ".print")  # the relay may remove the first name before the parent looks
+        system.link(_path + ".stack", _path + ".print")  # the relay may remove the first name before the parent looks
     except OSError:
         pass
     return _shared()
 
 
 def _shared() -> bool:
-    return bool(_path) and os.path.exists(_path + ".print")
+    return bool(_path) and _exists(_path + ".print")
 
 
 def take_report(pid: int) -> str:
     """Return what faulthandler would have printed in a child that has called _share_with_parent."""
     name = path(pid) + ".print"
     try:
-        with open(name, encoding="ascii", errors="replace") as file:
+        with io.open(name, encoding="ascii", errors="replace") as file:
             report = file.read()
     except OSError:
         return ""
@@ -249,7 +253,7 @@ class _NoFile(Exception):
 def _table_file() -> str | int:
     """On a full copy-on-write disk a store to a mapping ends in SIGBUS. There the relay has a file in memory."""
     directory = os.path.dirname(os.path.dirname(_path))
-    if not os.path.exists(os.path.join(directory, "copy-on-write")):
+    if not _exists(os.path.join(directory, "copy-on-write")):
         _remove(_path + ".context")
         return _path + ".context"
     files = _relay.request("tasks", directory)[1]
@@ -378,14 +382,14 @@ def mark_logged() -> None:
 def mark_asked(pid: int) -> None:
     """Tell the relay that a child is being ended on purpose, in case it is never reaped."""
     child = path(pid)
-    if child and os.path.exists(child + ".stack"):
+    if child and _exists(child + ".stack"):
         _touch(child + ".asked")
 
 
 def _touch(name: str) -> None:
     """Create a file, or empty it."""
     try:
-        open(name, "wb").close()
+        io.FileIO(name, "w").close()
     except OSError:
         pass
 
@@ -397,7 +401,7 @@ def take_logged(pid: int) -> bool:
 
 def _remove(name: str) -> bool:
     try:
-        os.remove(name)
+        system.remove(name)
         return True
     except OSError:
         return False

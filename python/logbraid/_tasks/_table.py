@@ -6,13 +6,14 @@ import itertools
 import mmap
 from collections import OrderedDict
 from threading import get_ident
-from time import time_ns
 
 from .._runtime._descriptor import map_file
+from .._transport._relay import unpatched
 
 _SLOT, _SLOTS = 1024, 64
 MOST_TEXT = _SLOT - 56  # the rest is for the ids, the start and, in the last slot, the overflow count
 
+_time = unpatched("time")
 _ids = itertools.count(1)
 
 
@@ -98,4 +99,4 @@ class Task:
         self.outer: int = outer.id if outer else 0
         self.ended = False
         self.thread = get_ident()
-        self.text = b"%d %d %b\n%d\n" % (self.id, self.outer, fields, time_ns())
+        self.text = b"%d %d %b\n%d\n" % (self.id, self.outer, fields, _time.time_ns())

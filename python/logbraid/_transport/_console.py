@@ -13,7 +13,6 @@ from __future__ import annotations
 import io
 import logging
 import os
-import select
 import stat
 import sys
 import threading
@@ -221,11 +220,8 @@ def print_is_logged() -> bool:
 
 def _is_broken(fd: int) -> bool:
     """A wrapper closes the pipe when the reader of its own output exits."""
-    if sys.platform == "win32" or not hasattr(select, "poll"):  # eventlet removes it
-        return False
-    poll = select.poll()
-    poll.register(fd, select.POLLOUT)
-    return any(events & (select.POLLERR | select.POLLHUP) for _, events in poll.poll(0))
+    select = _relay.unpatched("select")
+    return hasattr(select, "poll") and bool(_relay.poll(fd, write=True) & (select.POLLERR | select.POLLHUP))
 
 
 def _logged(stream: Any) -> bool:
@@ -240,7 +236,7 @@ def _logged(stream: Any) -> bool:
     hook = sys.modules.get("_logbraid_relay")
     if hook and (hook.is_hooked(1) or hook.is_hooked(2)):
         return bool(hook.is_hooked(fd))
-    return os.isatty(fd) or not hook and _is_pipe(fd)
+    return _relay.system.isatty(fd) or not hook and _is_pipe(fd)
 
 
 def _encode(stream: io.TextIOWrapper, text: str) -> bytes:

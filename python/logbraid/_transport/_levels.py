@@ -10,7 +10,6 @@ import io
 import json
 import logging
 import mmap
-import os
 from typing import Callable
 
 from .._runtime import _descriptor
@@ -38,7 +37,7 @@ def follow(directory: str) -> None:
         return
     _followed = directory
     try:
-        with io.FileIO(os.path.join(directory, "generation")) as file:  # a test may have replaced open
+        with io.FileIO(f"{directory}/generation") as file:  # a test may have replaced open
             generation: mmap.mmap | bytes = _descriptor.map_file(file.fileno(), 1, mmap.ACCESS_READ)
     except (OSError, ValueError):
         return
@@ -88,7 +87,7 @@ def unfollow() -> None:
 
 def _read(directory: str) -> dict[str, int]:
     try:
-        with io.FileIO(os.path.join(directory, "levels")) as file:
+        with io.FileIO(f"{directory}/levels") as file:
             return dict(json.load(file))
     except (OSError, ValueError):
         return {}
@@ -97,7 +96,7 @@ def _read(directory: str) -> dict[str, int]:
 def _show_warnings(directory: str) -> None:
     """A relay that sends to a server changes the same byte when it has a warning, such as a refused token."""
     try:
-        with io.FileIO(os.path.join(directory, "warnings")) as file:
+        with io.FileIO(f"{directory}/warnings") as file:
             lines = file.read().decode("utf-8", "replace").splitlines(keepends=True)
     except OSError:
         return

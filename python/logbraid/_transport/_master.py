@@ -92,7 +92,7 @@ def _script() -> str:
     ends = itertools.accumulate(len(arg) + 1 for arg in args)
     args = [arg[:4097] for arg, end in zip(args, ends) if end - len(arg) <= 4097]
     child = _processes.is_child()
-    return json.dumps({"args": args, "dir": _working_directory(), "pid": os.getpid(), "child": child})
+    return json.dumps({"args": args, "dir": _working_directory(), "pid": system.getpid(), "child": child})
 
 
 def _escape_spaces(url: str) -> str:
@@ -110,12 +110,12 @@ class Master:
     """The process that start has made. It runs while any process has a pipe to it or, after a fork, the lifeline."""
 
     # leave also runs while the interpreter shuts down, when the names of modules are gone.
-    _getpid, _read, _write = staticmethod(os.getpid), staticmethod(system.read), staticmethod(system.write)
+    _getpid, _read, _write = staticmethod(system.getpid), staticmethod(system.read), staticmethod(system.write)
     _mkdir = staticmethod(system.mkdir)
 
     def __init__(self, job: Job, pipe: Descriptor) -> None:
         """Return when it is ready, or raise OSError. pipe is this process's pipe for records, which leave closes."""
-        self._pid = os.getpid()
+        self._pid = system.getpid()
         self._pipe = pipe
         self._unread = b""
         self.unsent = b""  # the request that announces the exit, which leave sends unless flush has
@@ -165,7 +165,7 @@ class Master:
                             pass_fds=console, start_new_session=True, **how)
         finally:
             for fd in console:
-                os.close(fd)
+                system.close(fd)
 
     def _await(self, word: bytes) -> tuple[list[str], str]:
         """Return the messages before a reply and the rest of its line, which is empty if the process has ended."""

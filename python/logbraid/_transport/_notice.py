@@ -16,9 +16,9 @@ def first(text: str) -> bool:
         return False
     _said.add(text)
     if _relay.directory:
-        marker = os.path.join(_relay.directory, f"said-{zlib.crc32(ascii(text).encode())}")
+        marker = f"{_relay.directory}/said-{zlib.crc32(ascii(text).encode())}"
         try:
-            os.close(os.open(marker, os.O_CREAT | os.O_EXCL, 0o600))
+            _relay.system.close(_relay.system.open(marker, os.O_CREAT | os.O_EXCL, 0o600))
         except FileExistsError:
             return False
         except OSError:

@@ -8,10 +8,8 @@ import _signal  # type: ignore[import]  # signal.getsignal takes longer than the
 import atexit
 import errno
 import os
-import select
 import signal
 import sys
-import time
 
 from .._runtime import _exit_status, _fork, _processes, _signals
 from .._runtime._descriptor import Descriptor
@@ -23,6 +21,10 @@ if sys.platform == "darwin":
     import fcntl
 if sys.platform == "win32":
     from .._runtime import _windows
+
+_time = _relay.unpatched("time")
+_relay.unpatched("select")  # nothing can be imported while Python shuts down
+_WINDOWS = os.name == "nt"
 
 job: Job | None = None  # with dir=, or a server in the environment
 failed = False  # job cannot be started, or was killed; records go to stderr
@@ -39,7 +41,7 @@ _FLUSH_TIMEOUT = 0.2  # seconds; a relay answers sooner unless it is stopped
 _SIGPIPE = getattr(_signal, "SIGPIPE", 0)
 _IGNORED = _signal.SIG_IGN
 _F_SETNOSIGPIPE = 73  # of <sys/fcntl.h> on macOS
-_BROKEN = (errno.EPIPE, errno.EINVAL) if os.name == "nt" else (errno.EPIPE,)
+_BROKEN = (errno.EPIPE, errno.EINVAL) if _WINDOWS else (errno.EPIPE,)
 _KILLED = "its process was killed"
 
 
@@ -69,7 +71,7 @@ def has_reached_server() -> bool:
     """Report whether the relay of joined has ever been connected; see internal/wrap/relay/unconnected.go."""
     global _connected_relay
     directory = _relay.directory
-    if directory != _connected_relay and not _relay.system.access(os.path.join(directory, "unconnected"), os.F_OK):
+    if directory != _connected_relay and not _relay.system.access(f"{directory}/unconnected", os.F_OK):
         _connected_relay = directory
     return directory == _connected_relay
 
@@ -231,7 +233,7 @@ def end_gathering() -> None:
     """
     global _unflushed_since, _flushed_at
     _fork.check()
-    now = time.monotonic()
+    now = _time.monotonic()
     is_overdue = _unflushed_since and now - _unflushed_since > _BATCH_WAIT
     is_rare = now - _flushed_at > _GATHER_WAIT
     _unflushed_since = 0.0
@@ -248,7 +250,7 @@ def await_gathered() -> None:
 
     This starts no relay.
     """
-    if os.name == "nt" or not _pipe.intact():
+    if _WINDOWS or not _pipe.intact():
         return
     try:
         _relay.request("flush", timeout=_FLUSH_TIMEOUT)
@@ -258,8 +260,8 @@ def await_gathered() -> None:
 
 def _has_room() -> bool:
     try:
-        return _pipe.intact() and (os.name == "nt" or bool(select.select([], [_pipe.fd], [], 0)[1]))
-    except (OSError, ValueError) as error:  # select refuses a descriptor above 1023
+        return _pipe.intact() and (_WINDOWS or bool(_relay.poll(_pipe.fd, write=True)))
+    except (OSError, ValueError) as error:
         _signals.reraise(error)
         return False
 
@@ -287,7 +289,7 @@ def send(data: bytes, kind: int = 0, pid: int | None = None) -> bool:
     if pid != _fork.pid:
         _fork.check()
     if not _unflushed_since:
-        _unflushed_since = time.monotonic()
+        _unflushed_since = _time.monotonic()
     return _lock.call(_send_locked, data, kind)
 
 

@@ -19,6 +19,32 @@ if TYPE_CHECKING:
 system: Any = sys.modules.get("posix") or sys.modules["nt"]
 
 _OWN_STDERR = "_LOGBRAID_OWN_STDERR"  # the relay's pipe for the nearest Python ancestor
+_unpatched: dict[str, Any] = {}
+
+
+def unpatched(name: str) -> Any:
+    """Return a private copy of time or select, which gevent, eventlet, freezegun and mocks leave alone.
+
+    Keep the module and not its functions: freezegun replaces those among the globals of every module.
+    """
+    if name not in _unpatched:
+        __import__(name)
+        shared = sys.modules.pop(name)  # or Python 3.7 and 3.8 would reset the program's copy
+        try:
+            _unpatched[name] = __import__(name)
+        finally:
+            sys.modules[name] = shared
+    return _unpatched[name]
+
+
+def poll(fd: int, write: bool, wait: bool = False) -> int:
+    """Return the events of a descriptor that is to be read or written, or 0 if it is not ready. Not for Windows."""
+    select = unpatched("select")
+    if not hasattr(select, "poll"):  # some builds for macOS; select.select refuses a descriptor above 1023
+        return any(select.select([] if write else [fd], [fd] if write else [], [], None if wait else 0))
+    poller = select.poll()
+    poller.register(fd, select.POLLOUT if write else select.POLLIN)
+    return sum(events for _, events in poller.poll(None if wait else 0))
 
 
 def identity(fd: int) -> str:
@@ -137,10 +163,10 @@ def use(new_directory: str) -> None:
 def trusted() -> bool:
     """Report whether directory is the relay's. After the job, another account may have made one of that name."""
     if sys.platform == "win32":
-        return os.path.isdir(directory)  # it is in the user's profile
+        return bool(system.access(directory, os.F_OK))  # it is in the user's profile
     try:
         owner = system.lstat(directory).st_uid
-        return owner in (0, os.geteuid()) or owner == system.stat(__file__).st_uid
+        return owner in (0, system.geteuid()) or owner == system.stat(__file__).st_uid
     except OSError:
         return False
 
@@ -152,11 +178,11 @@ def request(what: str, checked_directory: str = "", timeout: float = 0) -> tuple
     """
     if not (checked_directory or trusted()):
         raise FileNotFoundError("the relay is gone")
-    line = f"{what} {os.getpid()} {identity(1)} {identity(2)}\n"
+    line = f"{what} {system.getpid()} {identity(1)} {identity(2)}\n"
     connection = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
     try:
         connection.settimeout((timeout or _TIMEOUT) / _TIMEOUT_STEPS)
-        connection.connect(os.path.join(checked_directory or directory, "socket"))
+        connection.connect(f"{checked_directory or directory}/socket")
         connection.sendall(line.encode(), getattr(_socket, "MSG_NOSIGNAL", 0))
         words, ancillary, _, _ = _receive(connection)
     finally:
@@ -196,16 +222,12 @@ def send(pipe: int, data: bytes, kind: int = 0) -> None:
             system.write(pipe, _FRAME % (flags, len(piece) >> 8, len(piece) & 255, piece))
             at += _PAYLOAD
         except BlockingIOError:  # asyncio or a child has made the pipe non-blocking
-            import select
-
-            writable = select.poll()
-            writable.register(pipe, select.POLLOUT)
-            writable.poll()
+            poll(pipe, write=True, wait=True)
 
 
 def owns(fd: int) -> bool:
     """Report whether fd is still the pipe that the hook got for this process."""
-    return _own.get(fd) == (os.getpid(), identity(fd))
+    return _own.get(fd) == (system.getpid(), identity(fd))
 
 
 def _own_pipes() -> None:
@@ -216,7 +238,7 @@ def _own_pipes() -> None:
             for targets, pipe in zip(words, pipes):
                 for target in map(int, targets):
                     system.dup2(pipe, target, system.get_inheritable(target))
-                    _own[target] = os.getpid(), identity(target)
+                    _own[target] = system.getpid(), identity(target)
                     stream = sys.__stdout__ if target == 1 else sys.__stderr__
                     # A line that waits in Python's buffer would die with the process. The cost is a write per line.
                     if isinstance(stream, io.TextIOWrapper) and not _hooked:

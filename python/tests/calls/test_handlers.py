@@ -126,7 +126,7 @@ def test_report_is_rate_limited_and_does_not_feed_itself(monkeypatch):
     lines, now = [], 0
     logged_stderr = types.SimpleNamespace(write=lambda text: (lines.append(text), logging.error(text)))
     monkeypatch.setattr(sys, "stderr", logged_stderr)
-    monkeypatch.setattr("logbraid._listening._handler_failures.monotonic", lambda: now)
+    monkeypatch.setattr("logbraid._listening._handler_failures._time.monotonic", lambda: now)
     with logbraid.setup_logging(handlers=[Database()]):
         for now in range(62):
             _listener.handle_forwarded(logging.makeLogRecord({"levelno": logging.INFO}))

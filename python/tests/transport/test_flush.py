@@ -4,6 +4,7 @@ from __future__ import annotations
 import logging
 import multiprocessing
 import os
+import resource
 import signal
 import socket
 import threading
@@ -34,15 +35,27 @@ def test_flush_and_shutdown_each_send_one_frame() -> None:
     assert os.read(relay_end, 100) == 2 * FLUSH_FRAME
 
 
+def test_flush_works_with_a_descriptor_above_1023() -> None:
+    hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    if 0 <= hard_limit < 2048:
+        pytest.skip("the limit of open files is too low")
+    resource.setrlimit(resource.RLIMIT_NOFILE, (2048, hard_limit))
+    relay_end, module_end = os.pipe()
+    _pipe._pipe.own(os.dup2(module_end, 1500))
+    handler.flush()
+    os.set_blocking(relay_end, False)
+    assert os.read(relay_end, 100) == FLUSH_FRAME
+
+
 @pytest.mark.parametrize("age, want", [(0.001, []), (0.05, ["flush"])], ids=["fresh", "overdue"])
 def test_flush_waits_once_for_a_record(age: float, want: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     requests: list[str] = []
     monkeypatch.setattr(_relay, "request", lambda what, timeout: requests.append(what))
-    monkeypatch.setattr(time, "monotonic", lambda: 1.0)
+    monkeypatch.setattr(_pipe._time, "monotonic", lambda: 1.0)
     monkeypatch.setattr(_pipe, "_flushed_at", 1.0)
     connect()
     _pipe.send(b"{}")
-    monkeypatch.setattr(time, "monotonic", lambda: 1.0 + age)
+    monkeypatch.setattr(_pipe._time, "monotonic", lambda: 1.0 + age)
     handler.flush()
     handler.flush()
     assert requests == want
@@ -54,7 +67,7 @@ def test_rare_flush_waits_for_other_processes(interval: float, want: int, monkey
     monkeypatch.setattr(_relay, "request", lambda what, timeout: requests.append(what))
     connect()
     for step in range(5):
-        monkeypatch.setattr(time, "monotonic", lambda: 1.0 + step * interval)
+        monkeypatch.setattr(_pipe._time, "monotonic", lambda: 1.0 + step * interval)
         _pipe.send(b"{}")
         handler.flush()
     assert requests == want * ["flush"]
