@@ -6,10 +6,26 @@ import (
 	"strconv"
 )
 
-// isZombie reads proc_pid_stat(5). The state is that of the main thread, which other threads may outlive.
-func isZombie(pid int) bool {
-	const state, threads = 0, 17 // counted from the field after the command's name
+// statFields returns the fields of proc_pid_stat(5) that follow the command's name.
+func statFields(pid int) [][]byte {
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
+	return bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
+}
+
+// isZombie checks the threads too: the state is that of the main thread, which other threads may outlive.
+func isZombie(pid int) bool {
+	const state, threads = 0, 17
+	fields := statFields(pid)
 	return len(fields) > threads && string(fields[state]) == "Z" && string(fields[threads]) == "1"
+}
+
+// ProcessRuns reports whether a process has not begun to exit. It reports false if unsure.
+//
+// A dying process closes its descriptors before it becomes a zombie, but gives up its memory before that.
+func ProcessRuns(pid int) bool {
+	const memorySize = 20
+	self, _ := os.Readlink("/proc/self")
+	isOurNamespace := self == strconv.Itoa(os.Getpid())
+	fields := statFields(pid)
+	return isOurNamespace && len(fields) > memorySize && string(fields[memorySize]) != "0"
 }
