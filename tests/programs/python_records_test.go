@@ -3,6 +3,7 @@
 package programs
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -189,5 +190,33 @@ func TestPythonReportsUnloggedCalls(t *testing.T) {
 			}
 			j.equal(log.messages(), len(log) == 1 && log[0].has(c.hint) && log[0].has(`"level":"warn"`), true)
 		})
+	}
+}
+
+// The module cuts a text at 4 MiB, unless MAX_RECORD is larger.
+func TestHugeExceptionIsStoredAsIfItWereSentWhole(t *testing.T) {
+	j := newScript(t)
+	j.script(`
+import logbraid, logging, sys
+from logbraid._records import _encode
+logbraid.setup_logging(dir="logs")
+text = 'é"\n' * 1_500_000
+error = RuntimeError("no answer")
+error.__cause__ = OSError(text)
+for _encode.size_limit in _encode.size_limit, sys.maxsize:
+    logging.error("failed: %s", text, exc_info=error)
+`)
+	var lengths []int
+	for _, r := range j.log().with("failed: ") {
+		var stored struct {
+			Error          string
+			OriginalLength int `json:"original_length"`
+		}
+		j.equal("decoding", json.Unmarshal(r.line, &stored), nil)
+		j.equal("error", stored.Error, "RuntimeError: no answer")
+		lengths = append(lengths, stored.OriginalLength)
+	}
+	if len(lengths) != 2 || lengths[0] != lengths[1] || lengths[0] < 18_000_000 {
+		t.Errorf("got the original lengths %v, want that of the whole record twice", lengths)
 	}
 }

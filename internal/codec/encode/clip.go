@@ -11,6 +11,9 @@ import (
 // []byte. The finished body is the same.
 func (l *Line) WillTruncateTo(max int) { l.keep = max + minBodyLen }
 
+// AddClipped adds n bytes that the record's sender has cut off to the original_length of a truncated line.
+func (l *Line) AddClipped(n int) { l.clippedLen += n }
+
 // clipString returns the part of s that truncation could keep, and counts how long the rest would be as JSON.
 func (l *Line) clipString(s string) string {
 	if l.keep == 0 || len(s) <= l.keep {

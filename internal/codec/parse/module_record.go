@@ -15,10 +15,11 @@ import (
 //	time    microseconds since 1970
 //	level   Python's number
 //	fields  an object: the call's extra, whose keys cannot displace the record's own
+//	cut     the bytes of JSON that were cut from the string before it; it may occur several times
 //	logger, msg, error, error_type, stack, caller  strings
 func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 	var micros int64
-	var level int
+	var level, cutLen int
 	var logger, msg, fields, failure, failureType, stack, caller []byte
 	if !jsonline.ScanObject(raw, func(key, value []byte) {
 		switch string(key) {
@@ -26,6 +27,9 @@ func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 			micros, _ = strconv.ParseInt(unsafeString(value), 10, 64)
 		case "level":
 			level, _ = parseUint(value)
+		case "cut":
+			n, _ := strconv.Atoi(unsafeString(value))
+			cutLen += n
 		case "logger":
 			logger = jsonline.Unquote(value)
 		case "msg":
@@ -49,6 +53,7 @@ func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 		stack = encode.RedactURLBytes(stack)
 	}
 	dst.Start(time.UnixMicro(micros), record.Trace+record.Level(min(level, 50)/10), unsafeString(logger), unsafeString(msg))
+	dst.AddClipped(cutLen)
 	if failure != nil {
 		dst.Raw("error", encode.RedactURLBytes(failure))
 		dst.Raw("error_type", failureType)

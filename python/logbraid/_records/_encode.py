@@ -300,6 +300,13 @@ def error_text(name: str, error: object, exc_text: str) -> str:
     return text
 
 
+def _cut(text: str) -> str:
+    """Encode a message, an error or a stack. If it is too long, the member "cut" follows with the size of the rest."""
+    if len(text) <= size_limit:
+        return _quote(text)
+    return f'{_quote(text[:size_limit])},"cut":{len(utf8(_quote(text[size_limit:]))) - len(_quote(""))}'
+
+
 def _exception(record: logging.LogRecord) -> str:
     members = ""
     stack = record.exc_text or ""
@@ -307,10 +314,10 @@ def _exception(record: logging.LogRecord) -> str:
         kind, error, trace = record.exc_info
         name = type_name(kind)
         text = error_text(name, error, stack)
-        members = f',"error_type":{_quote(name)},"error":{_quote(text)}'
+        members = f',"error_type":{_quote(name)},"error":{_cut(text)}'
         stack = stack or "".join(traceback.format_exception(kind, error, trace)).rstrip("\n")
     stack = "\n".join(filter(None, (stack, record.stack_info)))
-    return f'{members},"stack":{_quote(stack)}'
+    return f'{members},"stack":{_cut(stack)}'
 
 
 def _structured(record: logging.LogRecord, message: str) -> dict[str, object]:
@@ -382,5 +389,5 @@ def encode(record: logging.LogRecord) -> bytes:
         rest += ',"caller":' + _quote(f"{record.pathname}:{record.lineno}")
     return utf8(
         f'{{"time":{int(record.created * 1e6)},"level":{int(record.levelno or 0)},'
-        f'"logger":{_quote(record.name or "")},"msg":{_quote(message)}{rest}}}'
+        f'"logger":{_quote(record.name or "")},"msg":{_cut(message)}{rest}}}'
     )

@@ -71,3 +71,16 @@ def test_filter_may_remove_a_built_in_attribute(extra: dict) -> None:
         record = logging.makeLogRecord(extra)
         delattr(record, name)
         assert json.loads(_encode.encode(record)).get("fields", {}) == extra, name
+
+
+def test_huge_exception_is_cut_after_the_masks(logged, monkeypatch):
+    def mask(record):
+        record.msg = record.msg.replace("s3cret", "***")
+        return True
+
+    logbraid.setup_logging()
+    monkeypatch.setattr(_encode, "size_limit", 100)
+    logging.root.addFilter(mask)
+    logging.error("x" * 96 + "s3cret" + "y" * 1000, exc_info=OSError("z" * 1000))
+    assert logged[0]["msg"] == "x" * 96 + "***y"
+    assert logged[0]["error"] == logged[0]["stack"] == "OSError: " + "z" * 91
