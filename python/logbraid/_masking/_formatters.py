@@ -205,7 +205,7 @@ class _Trial:
         record.__dict__.update(changes)
         if self._behind_queue:
             record.message = _text.message(record)  # a QueueHandler sets it, so a formatter may rely on it
-        outer = _turns.switch(type(self._formatter))
+        outer = _turns.switch(_turns.needed_by(self._formatter))
         try:
             formatter = _copy(self._formatter)
             if self._only_message and formatter is not self._formatter and "_style" in vars(formatter):

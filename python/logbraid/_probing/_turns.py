@@ -3,6 +3,7 @@
 logging calls a formatter under its handler's lock, so the formatter may reuse a buffer. A probe from another thread
 would write into that buffer, and tear a line of the program's file. The probe cannot take the handler's lock, because
 the logging call would then wait for the handler's output. So both take a lock that covers only the formatter's call.
+Other formatters take no turns, since that call runs the repr of the arguments, which may wait for the program's locks.
 
 A thread has at most one turn, and gives it up while it is in a logging call that the formatter has made. It therefore
 never holds a turn while it waits for another turn or for a handler. It may still wait for a lock of the program, or run
@@ -15,8 +16,10 @@ from __future__ import annotations
 import sys
 import threading
 import traceback
+from typing import Any
 
 from .._runtime import _fork
+from . import _buffers, _history
 
 # A holder counts as stuck after a second. A pause of the whole process, as by Ctrl-Z, uses up only one of the waits.
 _WAIT_SECONDS, _MAX_WAITS = 0.1, 10
@@ -44,6 +47,15 @@ class _Gate:
 
 _gates: dict[str, _Gate] = {}  # by the name of the class, so that no class is kept alive
 held: dict[int, tuple[type, threading.RLock]] = {}  # by thread: the class whose turn it has, and the lock
+
+
+def needed_by(formatter: Any) -> type | None:
+    """Return the class whose turn a call of a formatter needs, or None."""
+    kind = type(formatter)
+    if hasattr(kind, "__slots__") or not hasattr(formatter, "__dict__"):
+        return kind
+    attribute_types = tuple(map(type, formatter.__dict__.values()))  # the first call may make the buffer
+    return kind if _history.of(formatter).recall(attribute_types, lambda: _buffers.may_share(formatter)) else None
 
 
 def switch(kind: type | None) -> type | None:

@@ -186,3 +186,70 @@ def test_formatter_has_its_turn_again_after_it_has_logged(logged: list[Any], beh
         logging.root.handlers[0] = listener.handlers[0]
     logging.info("outer")
     assert set(has_turn) == {True}
+
+
+class Colour(logging.Formatter):
+    COLOURS = {logging.INFO: "\x1b[32m"}
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.formatters = {logging.INFO: logging.Formatter("%(levelname)s %(message)s")}
+
+    def format(self, record: logging.LogRecord) -> str:
+        return self.COLOURS[record.levelno] + self.formatters[record.levelno].format(record)
+
+
+def test_logging_call_does_not_wait_for_the_repr_of_another(logged: list[Any]) -> None:
+    lock, shows = threading.Lock(), threading.Event()
+
+    class Book:
+        def __repr__(self) -> str:
+            shows.set()
+            with lock:
+                return "Book()"
+
+    console = set_up(Colour()).handlers[0]
+    console.setLevel("WARNING")  # so only probes call the formatter
+    logging.root.handlers[0] = console
+    with lock:
+        reporter = start(logging.info, "state: %r", Book())
+        shows.wait()
+        logging.info("order filled")
+    reporter.join()
+    assert [record["msg"] for record in logged] == ["order filled", "state: Book()"]
+
+
+SHARED_TEXT = io.StringIO()
+
+
+class InGlobal(logging.Formatter):
+    def format(self, record: logging.LogRecord) -> str:
+        return str(SHARED_TEXT.write(record.msg))
+
+
+class InClass(logging.Formatter):
+    row = {"service": "shop"}
+
+    def format(self, record: logging.LogRecord) -> str:
+        self.row["msg"] = record.msg
+        return str(self.row)
+
+
+class InList(Colour):
+    parts: list[str] = []
+
+    def formatMessage(self, record: logging.LogRecord) -> str:
+        self.parts.append(record.msg)
+        return self.parts.pop()
+
+
+@pytest.mark.parametrize("kind", [Rows, InGlobal, InClass, InList])
+def test_formatter_with_a_buffer_takes_turns(kind: type) -> None:
+    assert _turns.needed_by(kind()) is kind
+
+
+def test_formatter_takes_turns_once_it_has_made_a_buffer() -> None:
+    formatter = Colour()
+    assert _turns.needed_by(formatter) is None
+    setattr(formatter, "text", io.StringIO())
+    assert _turns.needed_by(formatter) is Colour
