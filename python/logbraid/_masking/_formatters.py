@@ -25,6 +25,7 @@ _PLACEHOLDER = re.compile(r"\{(\w*)[^{}\s]*\}")
 _REPEATS = 12  # a formatter that suppresses repeats may allow the first ten
 _UNSEEN = " qjzx"  # makes a text new to such a formatter
 _HEADING = "Traceback (most recent call last):"
+_FRAME = re.compile(r'^  File ".*(\n    .*)*', re.MULTILINE)  # with its source
 _SEARCHED = 64  # characters of a message; a search for all of a long one is slow
 
 
@@ -104,6 +105,17 @@ def _frame(out: str, message: str) -> str | None:
     """Return an output without its message, or None if it lacks the message."""
     at = out.find(message[:_SEARCHED])
     return f"{out[:at]} {out[at + len(message):]}" if at >= 0 and out.startswith(message, at) else None
+
+
+def _without_dropped_frames(text: str, show: _twin.Show, out: str | None) -> str:
+    """Return a traceback without the frames that show leaves out. Their words are no secrets.
+
+    A frame that is masked stays: unlike a dropped one, it leaves a trace in the output.
+    """
+    printed = _twin.unescape(out or "")
+    dropped = {line for frame in _FRAME.finditer(text) for line in frame[0].split("\n") if line not in printed}
+    short = "\n".join(line for line in text.split("\n") if line not in dropped)
+    return short if dropped and _twin.separators(show(short)) == _twin.separators(out) else text
 
 
 def _fields_of(record: logging.LogRecord) -> dict[str, Any]:
@@ -320,7 +332,8 @@ class _Trial:
             out = place(text)
             if out is not None and text in out:
                 return text
-            masked = self._masked(text, place, out)
+            shown = _without_dropped_frames(text, place, out)
+            masked = self._masked(shown, place, out)
             if masked is not None:
-                return masked
+                return masked if shown == text else _twin.without_removed(text, shown, masked)
         return text

@@ -227,3 +227,43 @@ if __name__ == "__main__":
     main(functools.partial(work, shop), Cards())
 """, method, kind)
     assert done.stdout == "shop 20270105\naudit ***\n"
+
+
+@pytest.mark.parametrize("behind_queue", [True, False])
+@pytest.mark.parametrize("dropped", ["^  ", '^  File "', "(?!)"], ids=["frames", "file names", "nothing"])
+@pytest.mark.parametrize("secret", ["A17", "(?!)"], ids=["masks", "only drops"])
+def test_formatter_that_drops_frames_hides_only_secrets(logged: list[Any], behind_queue: bool, dropped: str,
+                                                        secret: str) -> None:
+    class Short(logging.Formatter):
+        def format(self, record: logging.LogRecord) -> str:
+            lines = re.sub(secret, "***", super().format(record)).split("\n")
+            return "\n".join(line for line in lines if not re.match(dropped, line))
+
+    def price(order: str) -> None:
+        raise ValueError(f"order {order} has no price")
+
+    file = logging.FileHandler("own.log")
+    file.setFormatter(Short())
+    listener = logging.handlers.QueueListener(queue.Queue(), file)
+    logging.root.addHandler(logging.handlers.QueueHandler(listener.queue) if behind_queue else file)
+    logbraid.setup_logging(keep_handlers=True)
+    try:
+        price("A" + "17")
+    except ValueError:
+        logging.exception("failed")
+        want = re.sub(secret, "***", traceback.format_exc().rstrip())
+    assert logged[0]["error"] == want.splitlines()[-1]
+    assert logged[0]["stack"] == want
+
+
+def test_secret_that_only_a_frame_shows_stays_masked(logged: list[Any]) -> None:
+    file = logging.FileHandler("own.log")
+    file.setFormatter(Replaces("hunter2", ""))
+    listener = logging.handlers.QueueListener(queue.Queue(), file)
+    logging.root.addHandler(logging.handlers.QueueHandler(listener.queue))
+    logbraid.setup_logging(keep_handlers=True)
+    try:
+        len("hunter2") / 0
+    except ZeroDivisionError:
+        logging.exception("failed")
+    assert 'len("***") / 0' in logged[0]["stack"]
