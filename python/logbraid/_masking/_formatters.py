@@ -13,7 +13,7 @@ import logging
 import re
 from typing import Any, Callable, Hashable
 
-from .._probing import _hidden_fields, _history, _layouts, _turns, _twin
+from .._probing import _credentials, _hidden_fields, _history, _layouts, _turns, _twin
 from .._records import _text
 from .._records._encode import NOT_EXTRA, without_methods
 from .._runtime import _signals
@@ -174,6 +174,8 @@ class _Trial:
     def passes(self, texts: dict[str, str], frame: str) -> bool:
         """Report with few calls that mask would keep the fields that a frame does not have after their keys."""
         texts = {key: text for key, text in texts.items() if not (text in frame and self._shows_whole(key, frame))}
+        if any(itertools.starmap(_credentials.may_hold, texts.items())):
+            return False
         return not texts or self._omits(texts, frame) and _hidden_fields.pass_as_messages(texts, self._as_message)
 
     def _shows_whole(self, key: str, frame: str) -> bool:

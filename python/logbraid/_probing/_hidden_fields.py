@@ -11,7 +11,7 @@ from typing import Any, Callable, Dict, NamedTuple, Optional
 
 from .._records._encode import safe_str, whole_value
 from .._runtime import _signals
-from . import _twin
+from . import _credentials, _twin
 from ._twin import HIDDEN, WORD, count
 
 Members = Dict[Any, Any]
@@ -122,6 +122,16 @@ class Trial(NamedTuple):
     def hidden(self, members: Members, show: Show, depth: int, alone: Show | None = None) -> Members:
         """Return the replacements for the members that the formatter hides. alone formats nothing but its members."""
         texts = lacking(members, self.out)
+        found = self._masked_members(members, texts, show, depth, alone)
+        for key, text in texts.items():
+            if key not in found and _credentials.may_hold(key, text):
+                value = plain(members[key])
+                twin = _credentials.replace(key, value, WORD)
+                if twin != value and count(show({**members, key: twin})) < count(repr(twin)):  # one is omitted
+                    found[key] = _credentials.replace(key, value, HIDDEN)
+        return found
+
+    def _masked_members(self, members: Members, texts: Members, show: Show, depth: int, alone: Show | None) -> Members:
         if all(self._has_stars_for(key, text) for key, text in texts.items()):
             return dict.fromkeys(texts, HIDDEN)
         extended = show({**members, _LONG: _LONG}) or ""

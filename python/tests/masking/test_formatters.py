@@ -344,3 +344,49 @@ def test_dict_that_is_cut_keeps_its_members(logged: list[Any]) -> None:
 @pytest.mark.parametrize("name", STOCK)
 def test_stock_formatter_is_not_tried(name: str) -> None:
     assert list(_masks.of_handlers([handler_with(STOCK[name]())])) == []
+
+
+class Allows(logging.Formatter):
+    """Prints only some fields."""
+
+    def __init__(self, *keys: str) -> None:
+        super().__init__()
+        self.keys = keys
+
+    def format(self, record: logging.LogRecord) -> str:
+        return " ".join([record.getMessage(), *(f"<{getattr(record, key)}>" for key in self.keys)])
+
+
+def fields_behind(logged: list[Any], formatter: Any, fields: dict[str, Any]) -> Any:
+    logbraid.setup_logging(handlers=[handler_with(formatter)])
+    for _ in range(2):  # the second call takes the answers that the first has left
+        logging.info("login", extra=fields)
+    assert logged[0]["fields"] == logged[1]["fields"]
+    return logged[0]["fields"]
+
+
+def test_terse_formatter_keeps_the_fields_that_are_no_credentials(logged: list[Any]) -> None:
+    fields = {"user": "ada", "max_tokens": "4k", "author": "bob", "session_id": "s1", "cache_key": "k1",
+              "boardSN": "b7", "token_type": "bearer", "token": 17, "has_password": True, "secret": "",
+              "db": {"host": "db7", "key": "k2"}}
+    assert fields_behind(logged, Allows("user"), fields) == fields
+
+
+@pytest.mark.parametrize("formatter", [Allows("token"), logging.Formatter()], ids=["shown", "no custom formatter"])
+def test_credential_that_no_formatter_omits_is_stored(logged: list[Any], formatter: Any) -> None:
+    assert fields_behind(logged, formatter, {"token": "page2"}) == {"token": "page2"}
+
+
+@pytest.mark.parametrize("key", ["password", "PGPASSWD", "passphrase", "client-secret", "accessToken", "credential",
+                                 "dsn", "sentryDSN", "db.dsn", "X-Api-Key", "apikey", "SECRET_KEY", "privateKey"])
+def test_omitted_credential_is_hidden(logged: list[Any], key: str) -> None:
+    def fields(value: str) -> dict[str, Any]:
+        return {"user": "ada", "order": 7, key: value, "db": {"port": 5432, "logins": [{key: value}]}}
+
+    assert fields_behind(logged, Allows("user"), fields(SECRET)) == fields("***")
+    assert _state.masked(fields(SECRET)) == fields("***")
+
+
+def test_omitted_credential_is_hidden_if_another_field_has_its_text(logged: list[Any]) -> None:
+    got = fields_behind(logged, Allows("user"), {"user": "admin", "password": "admin"})
+    assert got == {"user": "admin", "password": "***"}
