@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -197,6 +198,74 @@ if __name__ == "__main__":
 				j.equal("masked: "+r.String(), r.has(`"error":"OSError: 403 for key=***"`), true)
 			}
 			j.equal("the key is in the log", strings.Contains(j.read("logs/app.jsonl")+j.read("logs/app.log"), "s3cret"), false)
+		})
+	}
+}
+
+// Under a wrapper the printed traceback is the record, unless a mask changes it.
+func TestWrappedPythonMasksUncaughtExceptions(t *testing.T) {
+	t.Parallel()
+	const program = `
+import io, logbraid, logging, multiprocessing, os, sys, threading, traceback
+how = sys.argv[1]
+
+def mask(record):
+    logging.Formatter().format(record)
+    record.exc_text = record.exc_text and record.exc_text.replace("s3cret", "***")
+    return True
+
+def fail(place):
+    raise OSError("403 in %s for key=%s" % (place, "public" if how == "no secret" else "s3" + "cret"))
+
+def fail_in_task(place):
+    with logbraid.context(trial=17): fail(place)
+
+def print_and_quit(*info):
+    traceback.print_exception(*info)
+    os._exit(1)
+
+if __name__ == "__main__":
+    if how == "own hook": sys.excepthook = print_and_quit
+    if how == "own stderr": sys.stderr = io.TextIOWrapper(sys.stderr.buffer, line_buffering=True)
+    logbraid.setup_logging()
+    assert how == "own hook" or sys.excepthook is sys.__excepthook__
+    logging.getLogger("app").addFilter(mask)
+    kinds = {method: multiprocessing.get_context(method).Process for method in ("fork", "spawn")}
+    kinds["thread"] = threading.Thread if hasattr(threading, "excepthook") else kinds["fork"]
+    for place, kind in kinds.items():
+        worker = kind(target=fail_in_task if how == "tasks" else fail, args=(place,))
+        worker.start()
+        worker.join()
+    (fail_in_task if how == "tasks" else fail)("main")
+`
+	for _, how := range []string{"plain", "tasks", "own hook", "own stderr", "no secret", "master", "no start-up hook"} {
+		t.Run(how, func(t *testing.T) {
+			j := newScript(t)
+			j.write("main.py", program)
+			command := append(j.mainWith("sys"), how)
+			args := j.underRun(command...)
+			switch how {
+			case "master":
+				args = j.embedded(append([]string{"--tee", "--"}, command...)...)
+			case "no start-up hook":
+				args = j.logbraid(append([]string{"run", "--no-python-hook", "--"}, command...)...)
+			}
+			p := j.program(args...)
+			j.equal("exit code", p.Wait(), 1)
+			printed, stored := "s3cret", "***"
+			if how == "no secret" {
+				printed, stored = "public", "public"
+			}
+			for _, place := range []string{"fork", "spawn", "thread", "main"} {
+				text := "OSError: 403 in " + place + " for key="
+				found := slices.DeleteFunc(j.log(), func(r record) bool { return !r.has(text) })
+				if len(found) != 1 || !found[0].has(text+stored) || found[0].has(`"trial":17`) != (how == "tasks") {
+					t.Fatalf("%s: got %v, want one record with %q, and with its task if it has one", place, found, stored)
+				}
+				j.equal("the print is the record", found[0].has(`"logger":"stderr"`), how == "no secret")
+				j.equal("prints of "+place, strings.Count(p.Stderr(), text+printed+"\n"), 1)
+			}
+			j.equal("the key is in the log", strings.Contains(j.read("logs/app.jsonl"), "s3cret"), false)
 		})
 	}
 }

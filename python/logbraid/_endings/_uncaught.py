@@ -1,5 +1,8 @@
 """Logs uncaught exceptions, which Python goes on to print as ever. If a wrapper reads that print, it is the record.
 
+If a filter or formatter changes the traceback, the masked record is logged, and the print is only shown. That takes a
+hook of ours, so it does not hold for one that replaces sys.excepthook after setup_logging, and does not call it.
+
 Under a remote wrapper the print would be a second record, so it is left out.
 
 A printed exception has its context's fields only if the start-up hook runs. With --tty or on Windows, a program gets
@@ -13,6 +16,7 @@ import functools
 import logging
 import sys
 import threading
+import traceback
 from types import TracebackType
 from typing import Any, Callable
 
@@ -35,9 +39,22 @@ def install() -> None:
     atexit.register(_log_at_exit)  # after the handler that tells the relay of the exit, so that it runs before it
     if _pipe.job or not _console.print_is_logged():
         _wrap_hooks()
-    else:  # sys.excepthook would have nothing to add yet, and libraries look whether there is one
+    else:
+        _mask_prints()
         _wrap_thread_hook()  # stderr may yet be redirected, and no exit handler sees a thread's exception
         _context.on_exception(_wrap_hooks)
+
+
+@functools.lru_cache(None)
+def _mask_prints() -> None:
+    plain = sys.excepthook
+
+    def excepthook(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+        _call_hook(lambda: plain(kind, error, trace), error, "uncaught exception")
+
+    if plain is sys.__excepthook__:  # libraries compare the two before they install their own
+        setattr(sys, "__excepthook__", excepthook)
+    sys.excepthook = excepthook
 
 
 @functools.lru_cache(None)
@@ -96,12 +113,33 @@ def _after(hook: Callable[[], object], error: BaseException | None, message: str
     if fields:
         _add_to_prints(fields)
     try:
-        hook()
+        _call_hook(hook, error, message)
     finally:
         if fields:
             _add_to_prints({})
         if error is not None:
             _log_once(error, message)
+
+
+def _call_hook(hook: Callable[[], object], error: BaseException | None, message: str) -> None:
+    """Call a hook. If its print would bring a secret into the log, log the masked exception instead."""
+    if error is None or not _print_would_leak(error):
+        hook()
+        return
+    _calls.forget_last_error()
+    _console.call_print_muted(hook, lambda: _calls.has_logged(error) or _log(error, message))
+
+
+def _print_would_leak(error: BaseException, trace: TracebackType | None = None) -> bool:
+    """Report whether a wrapper logs the print of an exception, and a mask changes that exception."""
+    if not isinstance(error, BaseException) or isinstance(error, SystemExit) or _console.is_muted():
+        return False
+    filters = _masks.of_loggers() + _masks.at_root(_handler.handler, _listener.handlers())
+    may_mask = filters or logging.getLogRecordFactory() is not logging.LogRecord
+    if not (may_mask and (_console.print_is_logged() or _console.returns_to_log(sys.stderr))):
+        return False
+    printed = "".join(traceback.format_exception(type(error), error, trace or error.__traceback__)).rstrip("\n")
+    return not _masks.keeps_text(_record(error, "uncaught exception", trace), filters, printed)
 
 
 def _log_once(error: BaseException, message: str) -> None:
@@ -143,6 +181,7 @@ def _wrap_bootstrap(process_module: Any) -> None:
         else:
             _watch_exit(_processes.util_of(process_module))
         code = plain(self, *args, **kwargs)
+        _console.thread.streams_muted = False
         _interrupts.logged(_child_error)  # only now is it printed, and the parent may have ended us before
         _state.exiting(_child_error)
         _child_error = None
@@ -197,14 +236,17 @@ def _child_raised(error: BaseException, trace: TracebackType | None) -> bool:
     _fork.check()
     fields = _context.of_exception(error)
     succeeds = isinstance(error, SystemExit) and error.code in (None, 0)
-    print_is_record = not isinstance(error, SystemExit) and _add_to_prints(fields)
+    leaks = _print_would_leak(error, trace)
+    print_is_record = not (leaks or isinstance(error, SystemExit)) and _add_to_prints(fields)
     silent = False
-    if print_is_record or _can_log(error):
+    if print_is_record or leaks or _can_log(error):
         silent = not print_is_record and _log(error, "uncaught exception in a child process", trace)
         _state.mark_logged()
         _child_error = error
     elif fields and not succeeds:
         _state.blame(error, fields)
+    if leaks:
+        _console.mute_thread()  # until multiprocessing has printed the exception
     return silent
 
 
@@ -217,11 +259,15 @@ def _print_is_lost() -> bool:
     return _pipe.connect() and not _console.print_is_logged()
 
 
+def _record(error: BaseException, message: str, trace: TracebackType | None) -> logging.LogRecord:
+    level = logging.WARNING if isinstance(error, KeyboardInterrupt) else logging.ERROR
+    return _factory.make(logging.root.makeRecord, _listener.UNCAUGHT, level, message,
+                         exc_info=(type(error), error, trace or error.__traceback__))
+
+
 def _log(error: BaseException, message: str, trace: TracebackType | None = None) -> bool:
     """Log an exception, and report whether printing it would log it again."""
-    level = logging.WARNING if isinstance(error, KeyboardInterrupt) else logging.ERROR
-    record = _factory.make(logging.root.makeRecord, _listener.UNCAUGHT, level, message,
-                           exc_info=(type(error), error, trace or error.__traceback__))
+    record = _record(error, message, trace)
     _masks.mask_exception(record, _masks.of_loggers())
     fields = _context.of_exception(error)
     for key in fields:

@@ -33,6 +33,7 @@ PASSED_ON = os.environ.get("_LOGBRAID_TEE") == "1" and not _relay.REMOTE  # the 
 class _Thread(threading.local):
     muted: str | None = None  # the message of a captured library's call
     streams_muted = False  # a handler is writing a record that the log gets by itself
+    log_instead: Callable[[], object] | None = None  # see call_print_muted
     writing = ""  # the text that write is giving to a replacement of sys.stderr
 
 
@@ -77,6 +78,33 @@ def call_handler_muted(handler: logging.Handler, output: Callable[..., _T], *arg
         thread.streams_muted = outer
         if is_plain:
             _release(stream)
+
+
+def call_print_muted(output: Callable[[], object], log: Callable[[], object]) -> None:
+    """Let a function print without logging its text. Call log once: before the first write, or else afterwards.
+
+    So the record is not lost if the function ends the process, or the process is killed.
+    """
+    try:
+        thread.log_instead = log
+        call_handler_muted(logging.StreamHandler(), output)
+    finally:
+        _log_instead()
+
+
+def _log_instead() -> None:
+    log, thread.log_instead = thread.log_instead, None
+    if log:
+        log()
+
+
+def mute_thread() -> None:
+    """Keep what this thread prints out of the log, until streams_muted is cleared."""
+    allow_muting()
+    stream: Any = sys.stderr
+    if _fd(stream) and _only_encodes(stream):
+        _intercept(stream)
+    thread.streams_muted = True
 
 
 def is_muted() -> bool:
@@ -155,6 +183,7 @@ class _MutableWrite:
 
     def __call__(self, text: str) -> int:
         if is_muted() and isinstance(text, str) and _logged(self._stream):
+            _log_instead()
             return _Unlogged(self._stream).write(text)
         return self._plain(text)
 
