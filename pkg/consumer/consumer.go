@@ -182,7 +182,7 @@ func (c *Consumer) yieldCurrent(ctx context.Context, yield func(record.Record, e
 			}
 			continue
 		}
-		if !c.matcher.Match(line) {
+		if !c.matcher.Match(line) || c.feedback.Skips(line) {
 			c.rejectedLines++
 			continue
 		}

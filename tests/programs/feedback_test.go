@@ -112,7 +112,7 @@ func followOwnOutput(t *testing.T, language string, setup followerSetup, filter 
 	harness.Until(t, "the first echo", func() bool {
 		seed.Send("first") // over NATS, a line before the subscription is missed
 		// Without a job ID, a follower is warned only once it has caught up.
-		return echoes("first") > 0 && (filter != "" || strings.Contains(j.read("stderr"), "its own"))
+		return echoes("first") > 0 && (filter != "" || language == "python" || strings.Contains(j.read("stderr"), "its own"))
 	})
 	for _, line := range []string{"second", "third"} { // each is logged after the previous echo, so the follower has read that
 		seed.Send(line)
@@ -136,10 +136,57 @@ func TestFollowerOfItsOwnOutputIsWarnedOnce(t *testing.T) {
 					long.Costly(t)
 				}
 				stderr := followOwnOutput(t, language, setup, "")
+				if language == "python" {
+					if strings.Contains(stderr, "its own") {
+						t.Errorf("want no notice, since the read skips the follower's prints, got:\n%s", stderr)
+					}
+					return
+				}
 				if strings.Count(stderr, "logbraid: info: this follower reads its own") != 1 || !setup.remote && !strings.Contains(stderr, advice) {
 					t.Errorf("want one notice with a filter, got:\n%s", stderr)
 				}
 			})
+		}
+	}
+}
+
+// The follower prints each record, and has a child, a thread and a fork that print too. The second run also reads the prints of
+// the first, and prints them as JSON with their mark.
+func TestPythonFollowerGetsAllButItsOwnPrints(t *testing.T) {
+	j := newScript(t)
+	j.write("main.py", `
+import json, logbraid, multiprocessing, subprocess, sys, threading
+run, reader = sys.argv[1:]
+def in_background(kind, text):
+    worker = kind(target=print, args=(text + run,))
+    worker.start()
+    worker.join()
+steps = [
+    lambda: subprocess.run(["echo", "row of a child " + run]),
+    lambda: in_background(threading.Thread, "row of a thread "),
+    lambda: in_background(multiprocessing.get_context("fork").Process, "row of a fork "),
+]
+print("row before the read " + run)
+how = dict(follow=True, filter="msg~row")
+records = logbraid.read(**how) if reader == "read" else (r for b in logbraid.read_batches(wait=0, **how) for r in b)
+seen = []
+for record in records:
+    print(json.dumps(record))
+    print("row", "seen", file=sys.stderr)
+    if record["msg"].endswith(run):
+        seen.append(record["msg"])
+        if not steps: break
+        steps.pop(0)()
+open("seen", "w").write("|".join(seen))
+`)
+	for run, reader := range []string{"read", "read_batches"} {
+		p := j.program(j.underRun(j.python("sys"), "main.py", fmt.Sprint(run), reader)...)
+		p.WaitOK()
+		want := fmt.Sprintf("row before the read %[1]d|row of a child %[1]d|row of a thread %[1]d|row of a fork %[1]d", run)
+		j.equal("records of "+reader, j.read("seen"), want)
+		if run == 0 {
+			j.equal("prints in the log", len(j.log().with("row seen")), 4)
+			j.equal("prints on stderr", strings.Count(p.Stderr(), "row seen\n"), 4)
 		}
 	}
 }

@@ -96,6 +96,9 @@ const (
 	UnreportedKey = "logbraid_unreported"
 )
 
+// FollowerKey marks a line that a Python thread has printed while it followed a log. Its value is the process's pid.
+const FollowerKey = "logbraid_follower"
+
 // DeadRunKey is the field that names the run of the process that ended, if the record itself belongs to another run.
 const DeadRunKey = "dead_run"
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/query/feedback"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/readahead"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -173,7 +174,7 @@ func (o *readOptions) read(ctx context.Context, stdin io.Reader, stdout io.Write
 			readAcks(stdin, window, pause)
 		}()
 	}
-	log, err := consumer.Start(ctx, o.Config)
+	log, err := consumer.Start(feedback.SkipPrintsOf(ctx, os.Getppid()), o.Config)
 	if err != nil {
 		return errors.Join(err, out.flush())
 	}

@@ -12,7 +12,8 @@ import (
 //	8 bytes  frameMagic, whose last byte is the version; no UTF-8 text contains it
 //	1 byte   flags. frameFirst, frameLast: the frame begins, ends a record; frameLogCall: it is from the hook;
 //	         frameForward: text to forward but not log, to stdout or, with frameStderr, to stderr;
-//	         frameFlush: the program has flushed its handler. It comes with frameForward and no text, which older relays ignore
+//	         frameFlush: the program has flushed its handler. It comes with frameForward and no text, which older relays ignore;
+//	         frameFollower: text that a thread has printed while it follows a log
 //	2 bytes  length of the payload, big-endian
 //
 // A frame is one atomic write. Text from other threads and children may appear between the frames of a record, and so may a
@@ -26,6 +27,7 @@ const (
 	frameForward   = 8
 	frameStderr    = 16
 	frameFlush     = 32
+	frameFollower  = 64
 
 	// maxPartialRecords limits the number of unfinished records. KeyboardInterrupt can abandon one.
 	maxPartialRecords = 8
@@ -38,6 +40,7 @@ type frameSink interface {
 	HandleLogCall(text []byte)
 	Forward(text []byte, stderr bool)
 	HandleFlush()
+	FeedFromFollower(text []byte)
 }
 
 // frameDecoder separates records from text, regardless of how the stream is split into reads.
@@ -89,6 +92,10 @@ func (f *frameDecoder) handleFrame(flags byte, payload []byte, to frameSink) {
 	}
 	if flags&frameForward != 0 {
 		to.Forward(payload, flags&frameStderr != 0)
+		return
+	}
+	if flags&frameFollower != 0 {
+		to.FeedFromFollower(payload)
 		return
 	}
 	unfinished, emit := &f.partialRecords, frameSink.HandleRecord

@@ -4,9 +4,10 @@ from __future__ import annotations
 import json
 import os
 import sys
+import threading
 from typing import Any, Iterable, Iterator
 
-from .._transport import _binary, _notice
+from .._transport import _binary, _console, _notice
 from .._transport._relay import system
 
 if sys.platform == "win32":
@@ -37,7 +38,7 @@ _TERMS = {
 class ReadProcess:
     """The program behind one read. A with block that has read all its output raises its error; any other stops it."""
 
-    def __init__(self, flags: list[str], env: dict[str, str] | None, needs_acks: bool) -> None:
+    def __init__(self, flags: list[str], env: dict[str, str] | None, needs_acks: bool, follows: bool = False) -> None:
         import subprocess
 
         self.handled = 0  # what the next acknowledgement covers
@@ -53,6 +54,9 @@ class ReadProcess:
         assert self._process.stdin
         self._input = self._process.stdin
         self._output: Any = self._process.stdout
+        if follows and "_logbraid_relay" in sys.modules:
+            _console.allow_muting()
+            _console.followers[self] = threading.get_ident()
 
     def __enter__(self) -> ReadProcess:
         return self
@@ -102,6 +106,7 @@ class ReadProcess:
             pass  # the program has ended, and __exit__ checks its exit code
 
     def _stop(self) -> None:
+        _console.followers.pop(self, None)
         left_early = self._process.returncode is None and system.getpid() == self._owner
         if left_early:
             self.acknowledge()

@@ -19,7 +19,7 @@ import threading
 import weakref
 from typing import Any, Callable, TypeVar
 
-from .._runtime import _locks, _signals
+from .._runtime import _fork, _locks, _signals
 from . import _pipe, _relay
 
 if sys.platform == "win32":
@@ -40,6 +40,8 @@ class _Thread(threading.local):
 thread = _Thread()
 _locks.count_as_handler(lambda: thread.muted is not None)
 muting = False  # whether any thread may be muted
+followers: dict[object, int] = {}  # the thread of each read that follows a log
+_fork.on_fork(followers.clear)
 _intercepted: list[io.TextIOWrapper] = []  # the standard streams, and a handler's stream once for each running call
 _shown_with_bom: weakref.WeakSet[io.TextIOWrapper] = weakref.WeakSet()
 
@@ -179,13 +181,33 @@ class _MutableWrite:
     @property
     def transparent(self) -> bool:
         """Whether the start-up hook may log text without calling this."""
-        return not self._tapped and not is_muted()
+        return not (self._tapped or is_muted() or _is_follower())
 
     def __call__(self, text: str) -> int:
         if is_muted() and isinstance(text, str) and _logged(self._stream):
             _log_instead()
             return _Unlogged(self._stream).write(text)
+        if followers and not self._tapped and isinstance(text, str) and _send_as_follower(self._stream, text):
+            return len(text)
         return self._plain(text)
+
+
+def _is_follower() -> bool:
+    return threading.get_ident() in followers.values()
+
+
+def _send_as_follower(stream: io.TextIOWrapper, text: str) -> bool:
+    """Send what a follower's thread prints so that the relay marks it, and its read skips it.
+
+    The pid would not do: a child in another language writes to its parent's pipe, and the follower may need its lines.
+    """
+    hook: Any = sys.modules.get("_logbraid_relay")
+    fd = _fd(stream)
+    if not (_is_follower() and hasattr(hook, "FOLLOWER") and hook.owns(fd)):
+        return False
+    stream.flush()
+    _relay.send(fd, _encode(stream, text), _relay.FOLLOWER)
+    return True
 
 
 def stream_of(handler: logging.Handler) -> Any:

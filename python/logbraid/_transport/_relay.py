@@ -150,7 +150,7 @@ _own: dict[int, tuple[int, str]] = {}  # by descriptor: which process the hook g
 # Records travel as frames in the process's output pipes, which keeps them in order with its prints. The kernel never
 # splits a write of up to PIPE_BUF bytes, so no other writer can tear a frame. See internal/worker/output/frames.go.
 _FRAME = b"\x00\xffbraid\x01%c%c%c%b"
-_FIRST, _LAST, TEXT, SHOW, STDERR, FLUSH = 1, 2, 4, 8, 16, 32
+_FIRST, _LAST, TEXT, SHOW, STDERR, FLUSH, FOLLOWER = 1, 2, 4, 8, 16, 32, 64
 _PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b""))
 
 
@@ -203,7 +203,7 @@ def _receive(connection: _socket.socket) -> tuple[bytes, list[tuple[int, int, by
 
 
 def send(pipe: int, data: bytes, kind: int = 0) -> None:
-    """Write a record of the module, the TEXT of one logging call, or text to SHOW and not to log.
+    """Write a record of the module, the TEXT of one logging call, text to SHOW and not to log, or a FOLLOWER's print.
 
     One thread at a time may send each of the first two kinds.
     """
