@@ -121,16 +121,16 @@ def _after(hook: Callable[[], object], error: BaseException | None, message: str
             _log_once(error, message)
 
 
-def _call_hook(hook: Callable[[], object], error: BaseException | None, message: str) -> None:
+def _call_hook(hook: Callable[[], object], error: Any, message: str) -> None:
     """Call a hook. If its print would bring a secret into the log, log the masked exception instead."""
-    if error is None or not _print_would_leak(error):
+    if not _print_would_leak(error):
         hook()
         return
     _calls.forget_last_error()
     _console.call_print_muted(hook, lambda: _calls.has_logged(error) or _log(error, message))
 
 
-def _print_would_leak(error: BaseException, trace: TracebackType | None = None) -> bool:
+def _print_would_leak(error: object, trace: TracebackType | None = None) -> bool:
     """Report whether a wrapper logs the print of an exception, and a mask changes that exception."""
     if not isinstance(error, BaseException) or isinstance(error, SystemExit) or _console.is_muted():
         return False
