@@ -248,7 +248,7 @@ def test_formatter_that_drops_frames_hides_only_secrets(logged: list[Any], behin
     logging.root.addHandler(logging.handlers.QueueHandler(listener.queue) if behind_queue else file)
     logbraid.setup_logging(keep_handlers=True)
     try:
-        price("A" + "17")
+        price("71A"[::-1])
     except ValueError:
         logging.exception("failed")
         want = re.sub(secret, "***", traceback.format_exc().rstrip())
