@@ -425,7 +425,8 @@ func (d *dirReader) handleResult(ctx context.Context, f reader.Result, out deliv
 	d.current = checkpointStep{to: f.Cursor, run: run, seq: max(last, seq), pending: true}
 	unordered := seq == 0 || f.IsExported(&d.trailerScanner.Trailer)
 	isNew := seq > last || unordered || d.isMerge // a merge has removed the duplicates
-	if isNew && !f.FailsPrefilter && d.matcher.Match(f.Line) && !d.feedback.Skips(f.Line) {
+	isWanted := isNew && !f.FailsPrefilter && d.matcher.Match(f.Line)
+	if isWanted && !d.feedback.Skips(f.Line) {
 		line := make([]byte, len(f.Line)) // the loop may keep it; bytes.Clone is slower
 		copy(line, f.Line)
 		rec, parseErr := d.parser.parsePicked(line)
