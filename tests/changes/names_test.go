@@ -100,9 +100,11 @@ func TestRenamedSuccessorDrainsBuffer(t *testing.T) {
 		leaveBuffer(t, r.ledgers, buffers, "other", "w1", 5, unusable(r.server.URL), "--prefix", "yesterday")
 		testutil.WriteFile(t, filepath.Join(buffers, "damaged-1.ring"), "no buffer")
 		said := runSuccessor(t, buffers, "trials", "9be4c27a0d55", 1, "LOGBRAID_NATS_URL="+r.server.URL)
-		if aside, _ := filepath.Glob(filepath.Join(buffers, "*.damaged")); len(aside) != 1 || !strings.Contains(said, "damaged") {
-			t.Errorf("the damaged one: %v\n%s", aside, said)
+		aside, _ := filepath.Glob(filepath.Join(buffers, "*.damaged"))
+		if len(aside) != 1 || !strings.Contains(said, "damaged") {
+			t.Fatalf("the damaged one: %v\n%s", aside, said)
 		}
+		testutil.Must(t, os.Remove(aside[0]))
 		if strings.Count(said, "may be for another log") != 1 || !strings.Contains(said, "collector drain") {
 			t.Errorf("got %s, want one warning of the buffer with another prefix, and the command that sends it", said)
 		}
