@@ -89,7 +89,7 @@ func TestGuideCodeBlocksAreFound(t *testing.T) {
 		{guide(t).With("/run/secrets/w1/password").Text, `^docker compose run .*\n$`},
 		{guide(t).With("worker drain").Text, `^docker compose run .*\n$`},
 		{guide(t).With("page.json").Text, `^docker compose run .* myproject_logs:.*\ndocker compose restart collector\n$`},
-		{guide(t).With("docker cp").Text, `^docker cp .*/app.jsonl \.\n$`},
+		{guide(t).With("/app.jsonl .").Text, `^docker cp .*/app.jsonl \.\n$`},
 		{strings.Join(exampleCommands(t), ""), `^docker compose up .*\ndocker compose logs .*\n$`},
 		{guide(t).With("analyst down").Text, `^docker compose .* up .*\ndocker compose .* down\n$`},
 		{pushImages(t), exampleRegistry},
@@ -134,7 +134,7 @@ func (p *project) follow(command string) {
 // copyLog copies the log to the host, as the guide shows.
 func (p *project) copyLog() {
 	p.t.Helper()
-	if text := p.shell(guide(p.t).With("docker cp").Text + "cat app.jsonl; rm app.jsonl"); !strings.Contains(text, "round priced") {
+	if text := p.shell(guide(p.t).With("/app.jsonl .").Text + "cat app.jsonl; rm app.jsonl"); !strings.Contains(text, "round priced") {
 		p.t.Errorf("the copy of the log has no record:\n%.2000s", text)
 	}
 }
