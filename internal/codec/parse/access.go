@@ -56,6 +56,7 @@ func clientOf(before []byte) []byte {
 		_, address := cutLastWord(rest)
 		return asAddress(address[:max(0, bytes.LastIndexByte(address, ':'))])
 	}
+	before = before[:bytes.LastIndexByte(before, '[')+1]                           // LastIndex is slow
 	rest, _ := cutLastWord(before[:max(0, bytes.LastIndex(before, []byte(" [")))]) // the user
 	rest, ident := cutLastWord(rest)
 	_, host := cutLastWord(rest)

@@ -80,9 +80,11 @@ func (s *headScanner) readColumns(b []byte) {
 
 // startsWithLowercaseProse is a fast check for plain text: a word that does not begin with a capital, one space, another word.
 func startsWithLowercaseProse(b []byte) bool {
+	if len(b) == 0 || b[0] <= 'Z' {
+		return false
+	}
 	n := nameLen(b)
-	wordFollows := n+1 < len(b) && b[n] == ' ' && isLetter(b[n+1])
-	return wordFollows && b[0] > 'Z'
+	return n+1 < len(b) && b[n] == ' ' && isLetter(b[n+1])
 }
 
 func levelInCapitals(name []byte) record.Level {

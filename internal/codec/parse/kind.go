@@ -264,7 +264,9 @@ func isException(line []byte) bool {
 		return true
 	}
 	for _, prefix := range [...]string{"Next ", "Uncaught ", "Unhandled exception. ", "Caused by: "} {
-		line = bytes.TrimPrefix(line, []byte(prefix))
+		if len(line) > 0 && line[0] == prefix[0] { // most lines need no comparison
+			line = bytes.TrimPrefix(line, []byte(prefix))
+		}
 	}
 	name := nameBeforeColon(line)
 	class := name[bytes.LastIndexByte(name, '.')+1:]

@@ -64,6 +64,8 @@ func (h head) addFields(dst *encode.Line, line []byte) {
 		addPairs(dst, line)
 	case h.tabSeparated:
 		addZapFields(dst, line)
+	case h.request != nil:
+		h.request.addFields(dst)
 	default:
 		if r, ok := readHTTPRequest(line); ok {
 			r.addFields(dst)

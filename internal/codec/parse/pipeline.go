@@ -245,6 +245,9 @@ func (p *pipeline) parseAndEmitBlock(b *block) {
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)
 		request.addExtraFields(l)
+		if f := p.opts.fileParser; f != nil {
+			f.headTime = b.head.time.UTC()
+		}
 		if b.head.level == 0 && !b.head.isLogfmt && len(b.rest) == 0 {
 			b.envelope.prefix = "" // no evidence that it is a prefix
 		}
