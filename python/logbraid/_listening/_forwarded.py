@@ -2,14 +2,19 @@
 
 The line holds a dict of all attributes, as values that JSON has. It is written with marshal and base64, which is
 several times as fast as JSON. Only the program's own user can reach the socket.
+
+A formatter needs prices and times as such, as in %(price).2f. So one more attribute names the types of those that
+travel as text. A pickle would let a child run code in the main process, which may have more privileges.
 """
 from __future__ import annotations
 
 import binascii
+import contextlib
+import importlib
 import json
 import logging
 import marshal
-import math
+from numbers import Real
 from typing import Any
 
 from .._records import _text
@@ -18,7 +23,14 @@ from .._records._encode import BUILT_IN, safe_str, whole_value, without_methods
 SOCKET_NAME = "lines2"  # names the format and its version, which a child of another release checks
 NO_PATH = "(unknown file)"  # for a record factory, as in logging; os.path.relpath refuses an empty path
 _MARSHAL_VERSION = 4  # a child may run another Python
-_PLAIN = frozenset([str, int, bool, type(None)])
+_PLAIN = frozenset([str, int, float, bool, type(None)])
+_TYPES = "_logbraid_types"
+# By module and name, the types that the main process parses from their text, and the method that does it.
+_PARSERS = {
+    ("builtins", "float"): "", ("decimal", "Decimal"): "", ("uuid", "UUID"): "",
+    ("datetime", "datetime"): "fromisoformat", ("datetime", "date"): "fromisoformat",
+    ("datetime", "time"): "fromisoformat",
+}
 
 
 def encode(record: logging.LogRecord) -> bytes:
@@ -30,17 +42,38 @@ def encode(record: logging.LogRecord) -> bytes:
     attributes["msg"] = _text.message(record)
     if record.exc_info:
         attributes["exc_text"] = _text.exception(record) or None
-    for key, value in attributes.items():
-        if type(value) not in _PLAIN and not (type(value) is float and math.isfinite(value)):
-            attributes[key] = json.loads(whole_value(value))
     if set(map(type, attributes)) != {str}:
         attributes = {safe_str(key): value for key, value in attributes.items()}
+    if not _PLAIN.issuperset(map(type, attributes.values())):
+        for key, value in list(attributes.items()):
+            if type(value) not in _PLAIN:
+                attributes[key] = json.loads(whole_value(value))
+                name = _parsed_type(type(value))
+                if name and type(attributes[key]) is str:
+                    attributes.setdefault(_TYPES, {})[key] = name
     return binascii.b2a_base64(marshal.dumps(attributes, _MARSHAL_VERSION))
+
+
+def _parsed_type(kind: type) -> tuple[str, str] | None:
+    """Return the key of _PARSERS for a class or its base. NumPy's floats travel as text if they are not finite."""
+    names = [(each.__module__, each.__name__) for each in (float if issubclass(kind, Real) else kind).__mro__]
+    return next(filter(_PARSERS.__contains__, names), None)
+
+
+def _restore(attributes: dict[str, Any]) -> None:
+    """Parse the texts that have a type. One stays if its class prints it in another way, as with a mask."""
+    for key, name in attributes.pop(_TYPES).items():
+        with contextlib.suppress(KeyError, ValueError, ArithmeticError):
+            method = _PARSERS[name]
+            kind = getattr(importlib.import_module(name[0]), name[1])
+            attributes[key] = getattr(kind, method, kind)(attributes[key])
 
 
 def decode(line: bytes) -> logging.LogRecord:
     """Raise ValueError or EOFError for a line that was cut."""
     attributes = marshal.loads(binascii.a2b_base64(line))
+    if _TYPES in attributes:
+        _restore(attributes)
     if logging.getLogRecordFactory() is not logging.LogRecord or not attributes.keys() >= BUILT_IN:
         return _from_factory(attributes)
     record = object.__new__(logging.LogRecord)  # all that __init__ computes would be overwritten

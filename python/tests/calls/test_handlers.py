@@ -1,4 +1,5 @@
 """The logging.Handlers of handlers=."""
+import datetime
 import decimal
 import http
 import logging
@@ -8,6 +9,7 @@ import signal
 import socket
 import sys
 import types
+import uuid
 from pathlib import Path
 
 import pytest
@@ -33,10 +35,43 @@ def test_attributes_keep_their_order_and_types():
     other = {"nan": float("nan"), "price": decimal.Decimal(2), "enum": http.HTTPStatus.OK, "set": {1}, (1, 2): 3}
     sent = logging.makeLogRecord({"msg": "row %d", "args": (7,), "levelno": 20, **plain})
     want = {**vars(sent), "msg": "row 7", "args": None}
-    want.update({"nan": "NaN", "price": "2", "enum": 200, "set": [1], "(1, 2)": 3})
+    want.update({"nan": other["nan"], "price": other["price"], "enum": 200, "set": [1], "(1, 2)": 3})
     vars(sent).update(other)
     [got] = handled(lambda: logging.root.handle(sent))
     assert (type(got), repr(vars(got))) == (logging.LogRecord, repr(want))
+
+
+def through_the_socket(value):
+    return _forwarded.decode(_forwarded.encode(logging.makeLogRecord({"value": value})))
+
+
+@pytest.mark.parametrize("value", [
+    decimal.Decimal("1.50"), decimal.Decimal("NaN"), float("-inf"), uuid.UUID(int=5), datetime.date(2026, 1, 2),
+    datetime.time(3, 4), datetime.datetime(2026, 1, 2, 3, 4, 5, 6, datetime.timezone.utc), "1.50", "NaN",
+], ids=repr)
+def test_prices_and_times_keep_their_types(value):
+    got = through_the_socket(value)
+    assert repr(got.value) == repr(value)
+    assert vars(got).keys() == {*vars(logging.makeLogRecord({})), "value"}
+
+
+@pytest.mark.parametrize("kind", ["float32", "float64"])
+def test_nan_of_numpy_is_a_float(kind):
+    assert "%.2f" % through_the_socket(getattr(pytest.importorskip("numpy"), kind)("nan")).value == "nan"
+
+
+def test_subclass_that_hides_its_value_stays_text():
+    class Salary(decimal.Decimal):
+        def __str__(self):
+            return "***"
+
+    assert through_the_socket(Salary(5)).value == "***"
+
+
+def test_child_cannot_name_a_function_to_run():
+    values = {"path": "made", _forwarded._TYPES: {"path": ("os", "mkdir")}}
+    _forwarded._restore(values)
+    assert (values, os.path.exists("made")) == ({"path": "made"}, False)
 
 
 def test_handler_that_is_on_a_logger_too_gets_each_record_once():
