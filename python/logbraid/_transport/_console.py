@@ -357,6 +357,8 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
     if _logged(_behind_colorama(stream)):
         return call_handler_muted(handler, handler.emit, record)
     if stream is None or not _logged(stream):
+        if type(stream).__name__ == "LocalProxy":  # Flask's leads to wsgi.errors, which Gunicorn passes on to stderr
+            return call_handler_muted(handler, handler.emit, record)
         return handler.emit(record)
     stand_in = _Unlogged(stream)
     if vars(handler).get("stream") is stream:
