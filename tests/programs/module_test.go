@@ -87,7 +87,7 @@ logging.basicConfig(handlers=[logging.StreamHandler(), logging.FileHandler("own.
 logbraid.setup_logging(keep_handlers=True)
 logbraid.setup_logging("debug", keep_handlers=True)
 logging.debug("kept")
-logbraid.setup_logging()
+logbraid.setup_logging("INFO")
 logging.info("replaced")
 `
 
@@ -97,16 +97,15 @@ func TestPythonLoggingWithOtherHandlers(t *testing.T) {
 		t.Run(flag, func(t *testing.T) {
 			j := newJob(t)
 			log := j.run(flag, "--", j.python("sys"), "-c", withHandlers)
-			j.equal("notices in "+log.messages(), len(log.with("keep_handlers=True")), 1)
-			j.equal("log", log.without("keep_handlers=True").messages(), "kept|setup_logging changed the root logger's level to INFO|replaced")
-			j.equal("own file", j.read("own.log"), "kept\n")
+			j.equal("log", log.messages(), "kept|replaced")
+			j.equal("own file", j.read("own.log"), "kept\nreplaced\n")
 		})
 	}
 }
 
 func checkConsole(j *job, python string) {
 	p := j.program(python, "-B", "-c", withHandlers)
-	if p.WaitOK(); !regexp.MustCompile(`^kept\nlogbraid: .*keep_handlers=True\n[-\d]+ [\d:,]+ INFO root: replaced\n$`).MatchString(p.Stderr()) {
+	if p.WaitOK(); !regexp.MustCompile(`^kept\n[-\d]+ [\d:,]+ INFO root: replaced\n$`).MatchString(p.Stderr()) {
 		j.Errorf("console: %q", p.Stderr())
 	}
 }

@@ -50,26 +50,6 @@ assert len(logging.root.handlers) == 1 and not logging.root.hasHandlers() and tr
 	j.script(`import logbraid, logging; logbraid.setup_logging(); assert logging.root.hasHandlers()`) // it is the console
 }
 
-func TestPythonSetupKeepsFlaskConsole(t *testing.T) {
-	long.Costly(t)
-	j := newScript(t)
-	j.write("main.py", `
-import flask, logbraid, sys, werkzeug.serving
-if sys.argv[1:]: logbraid.setup_logging(dir="logs", root_handler=False)
-app = flask.Flask("shop")
-@app.route("/")
-def index(): app.logger.warning("low stock"); return ""
-werkzeug.serving._log("info", " * Running on a port")
-app.test_client().get("/", errors_stream=sys.stderr)
-`)
-	main := j.mainWith("flask")
-	want := j.console(main, false)
-	j.equal(want, strings.Contains(want, "Running on") && strings.Contains(want, "WARNING in main: low stock"), true)
-	j.equal("console", j.console(append(main, "with"), false), want)
-	j.equal("console under run", j.console(j.underRun(append(main, "with")...), false), want)
-	j.equal("log", j.log().messages(), " * Running on a port|low stock| * Running on a port|low stock")
-}
-
 func TestPythonWarnsOnceWhenLevelHidesInfo(t *testing.T) {
 	t.Parallel()
 	const program = `

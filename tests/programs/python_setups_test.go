@@ -53,7 +53,7 @@ func TestPythonSetupWorksInAnyOrder(t *testing.T) {
 			calls, missing := j.ledger("number")
 			j.equal("missing calls", strings.Join(missing, " "), "")
 			j.equal("calls", calls >= 16, true)
-			j.equal("records", len(j.log().without("child ").without("keep_handlers=True")), calls)
+			j.equal("records", len(j.log().without("child ")), calls)
 			j.equal("number, trial and study", j.contexts(), j.read("contexts"))
 			j.equal("app.log", j.exists("logs/app.log"), true)
 			j.equal("walk", filepath.WalkDir(j.path("logs"), func(path string, entry fs.DirEntry, err error) error {

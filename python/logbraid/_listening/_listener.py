@@ -184,12 +184,17 @@ def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
             record = _forwarded.decode(line)
         except (ValueError, EOFError):
             continue  # its logging call never returned
-        with _handling:
-            try:
-                receive(record)
-            except BaseException as error:
-                _note_failure("a handler", error, record)
+        deliver(record, receive)
     return rest
+
+
+def deliver(record: logging.LogRecord, receive: Callable[[logging.LogRecord], object]) -> None:
+    """In a thread of ours, pass on the record of another process. A fork waits meanwhile."""
+    with _handling:
+        try:
+            receive(record)
+        except BaseException as error:
+            _note_failure("a handler", error, record)
 
 
 class _BorrowedSocket(_socket.socket):

@@ -2,11 +2,11 @@
 from __future__ import annotations
 
 import logging
-import os
 
+from .._dispatch._own_files import file_of
 from .._listening import _listener
 from .._runtime import _processes
-from .._transport import _console, _notice
+from .._transport import _notice
 
 _LOKY = "joblib.externals.loky"
 _RESTART = f"from {_LOKY} import get_reusable_executor; get_reusable_executor().shutdown()"
@@ -28,20 +28,7 @@ def children() -> None:
 
 def handlers(removed: list[logging.Handler]) -> None:
     """Call this with the handlers that have left the root logger. A console is replaced, but a file is not."""
-    files = set(map(_file_of, removed)) - set(map(_file_of, _listener.handlers())) - {""}
+    files = set(map(file_of, removed)) - set(map(file_of, _listener.handlers())) - {""}
     if files:
         _notice.once(f"setup_logging has removed the handler of {', '.join(sorted(files))} from the root logger."
                      " To keep it, pass keep_handlers=True")
-
-
-def _file_of(handler: logging.Handler) -> str:
-    """Return the name of the file that a handler writes to, or ""."""
-    target = getattr(handler, "target", None)  # of a MemoryHandler
-    handler = target if isinstance(target, logging.Handler) else handler
-    if _console.is_console(handler):
-        return ""
-    name = getattr(handler, "baseFilename", None) or getattr(getattr(handler, "stream", None), "name", None)
-    if not isinstance(name, str):
-        return ""
-    opens_later = isinstance(handler, logging.FileHandler) and handler.stream is None
-    return name if opens_later or os.path.isfile(name) else ""

@@ -42,7 +42,7 @@ def test_filter_of_another_logger_does_not_run(logged):
 
 def test_filter_of_a_removed_handler_masks_only_the_log(logged):
     logging.root.addHandler(handler_with(mask))
-    logbraid.setup_logging()
+    logbraid.setup_logging(handlers=[logging.NullHandler()])
     later = handler_with()
     logging.root.addHandler(later)
     logging.info("secret")

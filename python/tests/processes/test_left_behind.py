@@ -1,7 +1,8 @@
 """A set-up says what it leaves behind, and is silent otherwise."""
 import pytest
 
-ONE = "setup_logging(handlers=[logging.NullHandler()])"
+OTHER = "handlers=[logging.NullHandler()]"
+ONE = f"setup_logging({OTHER})"
 
 
 @pytest.mark.parametrize("steps, notices", [
@@ -49,17 +50,18 @@ def test_no_other_pool_is_imported(script):
 
 
 @pytest.mark.parametrize("handler, arguments, notices", [
-    ("FileHandler('audit.log')", "", 1),
-    ("handlers.RotatingFileHandler('audit.log', delay=True)", "", 1),
-    ("StreamHandler(open('audit.log', 'w'))", "", 1),
-    ("handlers.MemoryHandler(9, target=logging.FileHandler('audit.log'))", "", 1),
-    ("FileHandler('audit.log')", "keep_handlers=True", 0),
+    ("FileHandler('audit.log')", OTHER, 1),
+    ("handlers.RotatingFileHandler('audit.log', delay=True)", OTHER, 1),
+    ("StreamHandler(open('audit.log', 'w'))", OTHER, 1),
+    ("handlers.MemoryHandler(9, target=logging.FileHandler('audit.log'))", OTHER, 1),
+    ("FileHandler('audit.log')", OTHER + ", keep_handlers=True", 0),
+    ("FileHandler('audit.log')", "", 0),
     ("FileHandler('audit.log')", "handlers=[handler]", 0),
-    ("FileHandler(os.devnull)", "", 0),
-    ("FileHandler('/dev/stderr')", "", 0),
-    ("StreamHandler()", "", 0),
-    ("StreamHandler(io.StringIO())", "", 0),
-    ("NullHandler()", "", 0),
+    ("FileHandler(os.devnull)", OTHER, 0),
+    ("FileHandler('/dev/stderr')", OTHER, 0),
+    ("StreamHandler()", OTHER, 0),
+    ("StreamHandler(io.StringIO())", OTHER, 0),
+    ("NullHandler()", OTHER, 0),
 ])
 def test_removed_handlers(script, handler, arguments, notices):
     done = script(f"""
