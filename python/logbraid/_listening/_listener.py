@@ -173,7 +173,7 @@ def forward(record: logging.LogRecord) -> None:
         if record.process != _fork.pid:  # saves a system call
             _fork.check()
         client = _client = _client or _Client()
-        client.send(_forwarded.encode(record))
+        client.send(_forwarded.encode(record, address))
 
 
 def _take(data: bytes, receive: Callable[[logging.LogRecord], object]) -> bytes:
