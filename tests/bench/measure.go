@@ -61,6 +61,7 @@ func measures() []Measure {
 		{"standby", "wake-ups of an idle job that shares a directory, beside -release", idleStandby},
 		{"python", "a script with dir=, beside three other ways to log from several processes, and a call beside a FileHandler", pythonScript},
 		{"python-handlers", "a FileHandler in handlers=, and behind a QueueListener", pythonHandlers},
+		{"python-listener", "the same without dir=, as in a program that replaces its QueueListener", pythonListener},
 		{"python-configured", "the CPU time of a job with filters and context, beside the same program with a shared file", pythonConfigured},
 		{"python-steady", "1,000 records/s with dir=, beside a FileHandler and a QueueListener", pythonSteady},
 		{"python-release", "the rows of the three Python measures, and a call with handlers=, beside -release", pythonAgainstRelease},

@@ -1,6 +1,6 @@
 """The job of design.py as a plain script, with one of several ways to log into logs/app.jsonl.
 
-python3 script.py logbraid|handlers|queue|loguru|concurrent_log_handler|logging RECORDS
+python3 script.py logbraid|handlers|listener|queue|loguru|concurrent_log_handler|logging RECORDS
 python3 script.py reap COMMAND...    waits for orphans too, so that their CPU time counts as this process's (Linux)
 """
 import logging
@@ -36,12 +36,15 @@ def file_handler() -> logging.Handler:
 
 
 def main(system: str, records: int) -> None:
-    module = __import__({"handlers": "logbraid", "queue": "logging.handlers"}.get(system, system))
+    modules = {"handlers": "logbraid", "listener": "logbraid", "queue": "logging.handlers"}
+    module = __import__(modules.get(system, system))
     if system == "logbraid":
         module.setup_logging(dir="logs")
         logging.lastResort = None  # the others show no warnings on the console either
     elif system == "handlers":
         module.setup_logging(dir="logs/braid", handlers=[file_handler()])
+    elif system == "listener":
+        module.setup_logging(handlers=[file_handler()])
     elif system == "queue":
         listener = module.handlers.QueueListener(multiprocessing.Queue(), file_handler())
         logging.basicConfig(level="INFO", format="%(message)s", handlers=[module.handlers.QueueHandler(listener.queue)])
