@@ -39,7 +39,7 @@ def check(handlers: Iterable[logging.Handler], directory: str | None, urls: tupl
         return
     for each in handlers:
         name = file_of(each)
-        if name and os.path.realpath(name) in map(os.path.realpath, _files_of_log(directory, urls)):
+        if name and os.path.realpath(name) in [os.path.realpath(path) for path in _files_of_log(directory, urls)]:
             option = "the wrapper's --handler" if _relay.WRAPPER else "setup_logging's handlers="
             raise ValueError(f"both logbraid and a {type(each).__name__} would write {name}. Give that handler another"
                              f" file, or choose the log's files with {option}, such as json://app.jsonl alone")

@@ -61,7 +61,8 @@ def encode(record: logging.LogRecord, address: str = SOCKET_NAME) -> bytes:
 
 def _parsed_type(kind: type) -> tuple[str, str] | None:
     """Return the key of _PARSERS for a class or its base. NumPy's floats travel as text if they are not finite."""
-    names = [(each.__module__, each.__name__) for each in (float if issubclass(kind, Real) else kind).__mro__]
+    bases = (float,) if issubclass(kind, Real) else kind.__mro__
+    names = [(each.__module__, each.__name__) for each in bases]
     return next(filter(_PARSERS.__contains__, names), None)
 
 
