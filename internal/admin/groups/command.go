@@ -11,14 +11,21 @@ import (
 // fails every night does not hide another's first failure.
 
 // CommandName returns the command that a worker's name stands for, if the group is one of failed exits, and otherwise "". It omits
-// the parts of the name that have a digit: w1 and w2, or trial-7 and trial-8, are copies of one command.
+// the parts of the name that look generated: w1 and w2, or trial-7 and trial-8, are copies of one command.
 func (g *Group) CommandName(worker string) string {
 	if !g.isOfFailedExits() {
 		return ""
 	}
 	parts := strings.FieldsFunc(worker, func(r rune) bool { return strings.ContainsRune("-_./: ", r) })
-	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return strings.ContainsAny(part, "0123456789") }), "-")
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool {
+		isHex := len(part) >= 4 && strings.Trim(part, "abcdefABCDEF") == "" // a part of a UUID may have no digit
+		return hasDigit(part) || isHex && len(parts) >= partsOfUUID
+	}), "-")
 }
+
+const partsOfUUID = 5
+
+func hasDigit(s string) bool { return strings.ContainsAny(s, "0123456789") }
 
 func (g *Group) isOfFailedExits() bool {
 	exits := []string{wire.MsgWorkerFailed, wire.MsgWorkerKilled, wire.MsgWorkerNotStarted}

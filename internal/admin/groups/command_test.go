@@ -22,6 +22,8 @@ func TestAnotherCommandsFailedExitIsNew(t *testing.T) {
 		{"logbraid", "w1", "w2", false},
 		{"logbraid", "trial-7", "trial-8", false},
 		{"logbraid", "load-3f9a", "load-c01d", false},
+		{"logbraid", "job-c6d24daa-144f-4e98-91e5-6dacb3ee9c08", "job-bc13275d-dbbe-48ed-81a0-b4becbdd4365", false},
+		{"logbraid", "sync-1", "sync-feed-1", true},
 		{"pool", "cleanup", "backup", false},
 	} {
 		failures := func(workers string) *Set {
