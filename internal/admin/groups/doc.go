@@ -16,7 +16,7 @@
 //	exit.go        records of failed processes and their tasks; counts a death and its late report once
 //	command.go     tells apart the commands in a group of failed exits
 //	hosts.go       names the host of each ending, once the log has several
-//	members.go     selects the records of one group
+//	members.go     finds a group by its ID, and selects its records
 //	summary.go     the groups at the end of a job, in bounded time
 //	table.go       groups as a text table
 package groups

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/base/program"
@@ -29,10 +30,11 @@ func NarrowToGroup(ctx context.Context, log *reader.Log, req reader.Request, id 
 	unfiltered.Filter.Level = min(req.Filter.Level, record.Warn)
 	for _, scope := range []reader.Request{selected, unfiltered} {
 		groups := NewSet(scope.Filter.Level)
+		groups.SoughtID = id
 		var found *Group
 		err := log.Read(ctx, scope, func(f reader.Result) error {
 			found = groups.Add(f.Line)
-			if found != nil && found.ID == id {
+			if found != nil && groups.sought != nil {
 				return errFound
 			}
 			return nil
@@ -45,6 +47,28 @@ func NarrowToGroup(ctx context.Context, log *reader.Log, req reader.Request, id 
 		}
 	}
 	return req, UnknownIDError(id)
+}
+
+func (s *Set) noteIfSought(g *Group) {
+	if s.SoughtID != "" && g.computeID() == s.SoughtID {
+		s.sought = new(*g)
+	}
+}
+
+// Sought returns the group with SoughtID, or else the one that has its records, or nil. An alert may name a group before further
+// records show that one of its words varies, which changes the ID.
+func (s *Set) Sought() *Group {
+	if s.sought == nil {
+		return nil
+	}
+	all := s.All()
+	if i := slices.IndexFunc(all, func(g *Group) bool { return g.ID == s.SoughtID }); i >= 0 {
+		return all[i]
+	}
+	if wider := s.matchingGroups(s.sought); len(wider) > 0 {
+		return wider[0]
+	}
+	return nil
 }
 
 // UnknownIDError returns the error for an unknown group ID.

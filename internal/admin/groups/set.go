@@ -38,6 +38,8 @@ type Set struct {
 	Clock func() time.Time
 	// Hosts has those that the added records name. The caller adds what else it knows.
 	Hosts Hosts
+	// SoughtID is the ID that [Set.Sought] looks for. Set it before the first Add.
+	SoughtID string
 
 	minLevel    record.Level
 	byKind      map[kind][]*Group
@@ -51,6 +53,8 @@ type Set struct {
 
 	deaths          outcome.UnreportedDeaths[unreportedDeath]
 	removedLastSeen map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
+
+	sought *Group // a copy of a group or candidate that has had SoughtID
 
 	size          int
 	evicted       int
@@ -237,6 +241,7 @@ func (s *Set) summarizeStack(stack string) stackSummary {
 // findOrAdd returns the group for a candidate's records. That is an existing group, or else the candidate, which it adds to the
 // set.
 func (s *Set) findOrAdd(group *Group) *Group {
+	s.noteIfSought(group)
 	k := group.kind()
 	words := group.words
 	for _, other := range s.byKind[k] {
@@ -270,17 +275,23 @@ func (s *Set) findOrAdd(group *Group) *Group {
 			}
 		}
 	}
+	group.ID = group.computeID()
+	s.noteIfSought(group)
+	s.Put(group)
+	return group
+}
+
+func (g *Group) computeID() string {
+	k := g.kind()
 	h := fnv.New32a()
 	fmt.Fprintf(h, "{%s %s %s %d %d}%s", k.app, k.logger, k.errorType, k.level, k.wordCount, k.fingerprint)
 	if k.status != 0 {
 		fmt.Fprint(h, k.status)
 	}
-	if !group.keyedByStack() {
-		fmt.Fprint(h, strings.Join(words, " "))
+	if !g.keyedByStack() {
+		fmt.Fprint(h, strings.Join(g.words, " "))
 	}
-	group.ID = fmt.Sprintf("%06x", h.Sum32()>>8)
-	s.Put(group)
-	return group
+	return fmt.Sprintf("%06x", h.Sum32()>>8)
 }
 
 // Put adds a group, such as one saved from an earlier read of the log.
