@@ -90,6 +90,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Workers of {{ $labels.instance }} keep dying. "logbraid errors" says which, and why.
+      - alert: LogbraidErrorShare
+        # The second condition keeps a few errors of a quiet app from firing.
+        expr: >-
+          sum by (app) (increase(logbraid_app_records_total{level=~"error|fatal|panic"}[10m]))
+          / sum by (app) (increase(logbraid_app_records_total[10m])) > 0.05
+          and sum by (app) (increase(logbraid_app_records_total{level=~"error|fatal|panic"}[10m])) >= 20
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the records of {{ $labels.app }} are errors. "logbraid errors" says which.'
       - alert: LogbraidLost
         # increase() needs an earlier sample in its window. After a long outage there is none, and that is when buffers overflow.
         expr: >-

@@ -253,3 +253,17 @@ tests:
       - expr: ALERTS{instance!=""}
         eval_time: 50m
         exp_samples: []
+
+  - name: a share of errors fires for its app, over all collectors, unless the app is quiet
+    interval: 1m
+    input_series:
+      - {series: 'logbraid_app_records_total{instance="c",app="shop",level="error"}', values: 0+10x30}
+      - {series: 'logbraid_app_records_total{instance="d",app="shop",level="info"}', values: 0+90x30}
+      - {series: 'logbraid_app_records_total{instance="c",app="busy",level="error"}', values: 0+10x30}
+      - {series: 'logbraid_app_records_total{instance="d",app="busy",level="info"}', values: 0+900x30}
+      - {series: 'logbraid_app_records_total{instance="c",app="quiet",level="error"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: count by (app) (ALERTS{alertname="LogbraidErrorShare",alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{app="shop"}', value: 1}

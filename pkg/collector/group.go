@@ -70,7 +70,7 @@ func (g *commitGroup) reset() {
 	g.settledRollbacks = nil
 	g.expiresFindings = false
 	g.runEnds = nil
-	g.tally = groupTally{}
+	g.tally = groupTally{batches: g.tally.batches[:0]}
 }
 
 // advance changes the run's progress with this group.

@@ -40,7 +40,7 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 	w.line = append(w.line[:0], body...)
 	w.line = append(w.line, r.trailer...)
 	w.line = wire.AppendSeqEnd(w.line, next.lastSeq)
-	g.tally.add(w.line, wire.SummaryOf(w.line))
+	g.tally.add(r.id.App, w.line, wire.SummaryOf(w.line))
 	if g.merges && r != w.collectorRun { // a foreign record must not overtake the gathered ones either
 		g.hold(bytes.Clone(w.line), r)
 		return nil

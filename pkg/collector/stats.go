@@ -16,7 +16,7 @@ type Stats struct {
 	Started   time.Time `json:"started"`
 	Run       string    `json:"run"` // the run of the collector's own records
 	Connected bool      `json:"connected"`
-	Stalled   string    `json:"stalled,omitempty"` // why commits are failing; "" if they are not
+	Stalled   string    `json:"stalled,omitempty"` // why commits fail or hang; "" if they do not
 	Turned    time.Time `json:"turned"`            // the writer's last periodic check: at least once a second, unless it hangs
 
 	// ConnectionClosed is why the connection to NATS has ended for good, as after a message above a lowered max_payload. The
@@ -60,6 +60,8 @@ type Stats struct {
 
 	// Levels counts the records that were committed since the start by level, including foreign and own ones.
 	Levels map[string]uint64 `json:"levels,omitempty"`
+	// Apps splits Levels by app, without the levels that have no record. Apps after the first 100 share the name "(other)".
+	Apps map[string]map[string]uint64 `json:"apps,omitempty"`
 	// Deaths counts the deaths that those records report, by cause: oom, killed, crashed, failed, died or unclosed.
 	Deaths map[string]uint64 `json:"deaths,omitempty"`
 

@@ -105,3 +105,19 @@ func TestEachDeathCountsOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsAreCountedForABoundedNumberOfApps(t *testing.T) {
+	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
+	for i := range 2 * (maxTalliedApps + 10) {
+		p := newPublisher(fmt.Sprint("app", i%(maxTalliedApps+10)), "w1")
+		p.log(2, record.Info, "l", "a")
+		p.log(1, record.Error, "l", "a")
+		r.enqueue(p, 1, 3)
+	}
+	r.commitNext()
+	apps := r.stats().Apps
+	got := fmt.Sprint(len(apps), apps["app7"], apps[otherApps])
+	if want := "101 map[error:2 info:4] map[error:20 info:40]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

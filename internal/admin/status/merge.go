@@ -21,6 +21,7 @@ func Merge(reports []Report) Report {
 	}
 	first := reports[0]
 	all := collector.Stats{Version: first.Version, Delivery: first.Delivery, Started: first.Started, Turned: first.Turned, Connected: true}
+	all.Apps = map[string]map[string]uint64{}
 	var dirs []string
 	var since []verdict.Finding
 	for _, r := range reports {
@@ -209,6 +210,9 @@ func addCounts(all *collector.Stats, s collector.Stats) {
 	all.Vanished += s.Vanished
 	all.Own += s.Own
 	all.Levels = addByKey(all.Levels, s.Levels)
+	for app, levels := range s.Apps {
+		all.Apps[app] = addByKey(all.Apps[app], levels)
+	}
 	all.Deaths = addByKey(all.Deaths, s.Deaths)
 	all.Failures += s.Failures
 	all.Queued += s.Queued

@@ -3,7 +3,9 @@ package status
 import (
 	"fmt"
 	"io"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -200,6 +202,13 @@ func (r Report) writeWorkerMetrics(w io.Writer) {
 	writeMetricHeader(w, "records_total", "Records committed, by level. Includes foreign and own records.", "counter")
 	for level := record.Trace; level <= record.Panic; level++ {
 		fmt.Fprintf(w, "logbraid_records_total{level=%q} %d\n", level, r.Levels[level.String()])
+	}
+	writeMetricHeader(w, "app_records_total", "Records committed, by app and level. Apps after the first 100 count as (other).", "counter")
+	for _, app := range slices.Sorted(maps.Keys(r.Apps)) {
+		label := labelEscaper.Replace(strings.ToValidUTF8(app, "\ufffd"))
+		for level := record.Trace; level <= record.Panic; level++ {
+			fmt.Fprintf(w, "logbraid_app_records_total{app=\"%s\",level=%q} %d\n", label, level, r.Apps[app][level.String()])
+		}
 	}
 	writeMetricHeader(w, "worker_deaths_total", "Deaths of workers and their child processes, by cause.", "counter")
 	for _, cause := range outcome.DeathCauses() {

@@ -25,6 +25,7 @@ func scrape(t *testing.T) string {
 		Dir: t.TempDir(), Stream: &collector.StreamStats{Trouble: "gone"}, Handlers: []collector.HandlerStats{{Name: "json://app.jsonl"}},
 		Totals: collector.Totals{Lost: 5}, Before: collector.Totals{Lost: 3}, Fullest: 50, RunCount: 900, Packed: 870,
 		Levels: map[string]uint64{"error": 4}, Deaths: map[string]uint64{"oom": 3},
+		Apps:      map[string]map[string]uint64{`a"b`: {"error": 4}},
 		Consumers: []collector.ConsumerStats{{Name: "etl", Checkpoint: 9, Pending: 7, LagBytes: 800}},
 	}
 	w := httptest.NewRecorder()
@@ -72,6 +73,15 @@ func TestMetricsCountLevelsAndDeathsFromZero(t *testing.T) {
 		"oom=3 killed=0 crashed=0 failed=0 died=0 unclosed=0"
 	if got := strings.Join(counts, " "); got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestMetricsCountLevelsByApp(t *testing.T) {
+	metrics := scrape(t)
+	for _, want := range []string{`{app="a\"b",level="error"} 4`, `{app="a\"b",level="info"} 0`} {
+		if !strings.Contains(metrics, "\nlogbraid_app_records_total"+want+"\n") {
+			t.Errorf("%s is missing in\n%s", want, metrics)
+		}
 	}
 }
 
