@@ -70,7 +70,7 @@ func (r Report) Headline() (text string, ok bool) {
 		verdictText += ". For " + pairVerdictHint
 	}
 	switch err := r.Health(); {
-	case err != nil && v.Complete():
+	case err != nil && v.Without(verdict.Unproven).Complete(): // the outage is such a finding
 		return "Records are not arriving: " + err.Error(), false
 	case err != nil:
 		return "Records are not arriving: " + err.Error() + ". " + verdictText, false

@@ -34,6 +34,8 @@ const (
 	MsgVanished       = "worker vanished; its last records may be missing"
 	MsgReappeared     = "vanished worker heard from again"
 	MsgRejected       = "records rejected"
+	MsgOutage         = "records are not arriving"
+	MsgOutageOver     = "records can arrive again"
 )
 
 // OTLPOriginalValuesKey is the attribute in which logbraid's OTLP export preserves values that the protocol cannot carry, and from which

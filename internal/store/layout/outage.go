@@ -17,12 +17,34 @@ type Outage struct {
 	Version int       `json:"version"`
 	Since   time.Time `json:"since"`
 	Reason  string    `json:"reason"`
+	Until   time.Time `json:"until,omitzero"` // zero while it lasts, and therefore in outageFile
+}
+
+// HangReason is the Reason of an outage in which the collector's writes hang.
+const HangReason = "a write to the log has not returned; check its disk or file server"
+
+// OpenHangMark opens what a collector locks exclusively, with [filesystem.PlainLock], while its writes hang. It cannot write
+// outageFile then, but a frozen volume still takes locks. The mark is the state directory, which Windows cannot lock.
+func OpenHangMark(dir string) (*os.File, error) { return filesystem.Open(StatePath(dir)) }
+
+// readHang returns the outage of a collector whose writes hang. It has begun with the last commit.
+func readHang(dir string) (_ Outage, found bool) {
+	mark, err := OpenHangMark(dir)
+	if err != nil {
+		return Outage{}, false
+	}
+	defer mark.Close()
+	journal, err := os.Stat(StatePath(dir, JournalFile))
+	if err != nil {
+		return Outage{}, false
+	}
+	return Outage{Since: journal.ModTime(), Reason: HangReason}, filesystem.PlainLock.HeldExclusively(mark)
 }
 
 // SaveOutage replaces the directory's outage. The caller must hold the directory's lock.
 func SaveOutage(dir string, since time.Time, reason string) error {
 	path := StatePath(dir, outageFile)
-	err := statefile.SaveJSONUnsynced(path, Outage{outageVersion, since, reason}, statefile.ModeShared)
+	err := statefile.SaveJSONUnsynced(path, Outage{Version: outageVersion, Since: since, Reason: reason}, statefile.ModeShared)
 	if !filesystem.IsDiskFull(err) {
 		return err
 	}
@@ -43,7 +65,7 @@ func ReadOutage(dir string) (_ Outage, found bool) {
 	path := StatePath(dir, outageFile)
 	info, err := os.Stat(path)
 	if err != nil {
-		return Outage{}, false
+		return readHang(dir)
 	}
 	o := Outage{Since: info.ModTime(), Reason: "its disk may be full"} // for an empty file
 	found, _ = statefile.Load(path, outageVersion, &o)
