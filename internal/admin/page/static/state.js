@@ -19,8 +19,8 @@ export const parameters = (...keys) => new URLSearchParams([...state].filter(([k
 export const isFiltered = () => parameters(filterKeys, "inrun").size > 0
 export const set = (key, value) => value.trim() ? state.set(key, value) : state.delete(key)
 
-// mode returns "live" or "history"; nothing until it is known whether the log is finished.
-export const mode = () => [...timeKeys, "job", "inrun", "related"].some(key => state.has(key)) ? "history" : state.get("mode") || defaultMode
+// mode returns "live" or "history"; nothing until it is known whether the log is finished. An alert's link has only a group.
+export const mode = () => [...timeKeys, "job", "inrun", "related"].some(key => state.has(key)) ? "history" : state.get("mode") || (state.has("group") ? "history" : defaultMode)
 
 export function setDefaultMode(mode) {
   defaultMode = mode
