@@ -22,9 +22,19 @@ import ("fmt"; "io"; "net/http")
 func main() {
 	panic(http.ListenAndServe("127.0.0.1:8080", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		fmt.Printf("%q\n", body)
+		fmt.Printf("%s\n", body)
 	})))
 }`
+
+// startWebhook runs webhookSource on the collector's loopback interface, and returns its container.
+func (p *project) startWebhook() string {
+	t := p.t
+	program := buildProgram(t, testutil.WriteFile(t, filepath.Join(t.TempDir(), "main.go"), webhookSource))
+	webhook := docker(t, "run", "--detach", "--network", "container:"+p.containers("collector")[0],
+		"--volume", program+":/webhook:ro", "--entrypoint", "/webhook", "--no-healthcheck", p.image("collector"))
+	t.Cleanup(func() { docker(t, "rm", "--force", "--volumes", webhook) })
+	return webhook
+}
 
 // The server is stopped for a minute, in which a worker logs errors.
 func TestOutageIsReportedAndAlerts(t *testing.T) {
@@ -36,10 +46,7 @@ func TestOutageIsReportedAndAlerts(t *testing.T) {
 	p.do("build", "worker")
 	p.do("up", "--build", "--detach", "collector")
 	p.awaitHealthy("collector", 1)
-	program := buildProgram(t, testutil.WriteFile(t, filepath.Join(t.TempDir(), "main.go"), webhookSource))
-	webhook := docker(t, "run", "--detach", "--network", "container:"+p.containers("collector")[0],
-		"--volume", program+":/webhook:ro", "--entrypoint", "/webhook", "--no-healthcheck", p.image("collector"))
-	defer docker(t, "rm", "--force", "--volumes", webhook)
+	webhook := p.startWebhook()
 
 	p.do("stop", "nats")
 	restartAt := time.Now().Add(time.Minute)
