@@ -3,7 +3,7 @@
 #   docker compose --file deploy/cluster/docker-compose.yml up --build --detach
 #
 # Settings, in deploy/cluster/.env: WORKERS, APPS, LOGBRAID_DELIVERY, PARTITIONS_1 to PARTITIONS_4, NATS_PORT,
-# ALERT, ALERT_LEVEL, STUCK_AFTER, BATCH_WAIT, KEEP (for each collector), STREAM_KEEP, EXTRA_HANDLERS.
+# ALERT, ALERT_LEVEL, PAGE_URL, STUCK_AFTER, BATCH_WAIT, KEEP (for each collector), STREAM_KEEP, EXTRA_HANDLERS.
 # REMOTE_LISTEN does not apply: the cluster has no port for other machines.
 # PARTITIONS_4 is for a fourth collector, which --profile fourth starts.
 # The status pages are not published. To open one on the host, give its collector ports: ["127.0.0.1:9464:9464"] in
@@ -72,6 +72,7 @@ x-collector-environment: &collector-environment
   _LOGBRAID_DEFAULT_STREAM_KEEP: ${STREAM_KEEP:-}
   _LOGBRAID_DEFAULT_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
   _LOGBRAID_DEFAULT_ALERT_LEVEL: ${ALERT_LEVEL:-}
+  _LOGBRAID_DEFAULT_PAGE_URL: ${PAGE_URL:-}
   LOGBRAID_HTTP: 0.0.0.0:9464
 
 services:

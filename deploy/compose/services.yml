@@ -82,6 +82,7 @@ services:
       _LOGBRAID_DEFAULT_STREAM_KEEP: ${STREAM_KEEP:-}
       _LOGBRAID_DEFAULT_ALERT: ${ALERT:-} # a webhook: the image has no shell for a command
       _LOGBRAID_DEFAULT_ALERT_LEVEL: ${ALERT_LEVEL:-}
+      _LOGBRAID_DEFAULT_PAGE_URL: ${PAGE_URL:-}
       LOGBRAID_HANDLERS: >-
         json:///var/log/logbraid/app.jsonl?rotate=100MiB&compress=zstd&max_total=4GiB&overridable=true
         file:///var/log/logbraid/app.log?rotate=100MiB&compress=zstd&max_total=1GiB&overridable=true

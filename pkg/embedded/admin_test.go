@@ -3,9 +3,11 @@
 package embedded
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -87,8 +90,38 @@ func TestShortJobAlertsOnce(t *testing.T) {
 		}
 		testutil.Must(t, m.Close(testutil.Context(t)))
 	}
-	if got, want := string(readFile(t, alerts)), cfg.App+": ERROR load[w1] row 1 is bad\n"+cfg.App+": ERROR load[w1] disk full\n"; got != want {
+	want := regexp.MustCompile(fmt.Sprintf(`^%s: ERROR load.w1. row 1 is bad .*\non .*\n%[1]s: ERROR load.w1. disk full .*\non .*\n$`, cfg.App))
+	if got := readFile(t, alerts); !want.Match(got) {
 		t.Errorf("told %q, want %q", got, want)
+	}
+}
+
+func TestSharingJobAlertsOnce(t *testing.T) {
+	needs.Sockets(t)
+	for _, leaderTarget := range []string{"none", "same", "other"} {
+		t.Run(leaderTarget, func(t *testing.T) {
+			cfg := testConfig(t.TempDir())
+			cfg.Share = true
+			alerts := testutil.WriteFile(t, filepath.Join(t.TempDir(), "told"), "")
+			cfg.Alert = "cat >> '" + alerts + "'"
+			leaderCfg := cfg
+			leaderCfg.Alert = map[string]string{"same": cfg.Alert, "other": "cat"}[leaderTarget]
+			fail := func(m *Master, msg string) {
+				testutil.Value(m.Publisher("w1")).Logger("job").Error(msg)
+				testutil.Must(t, m.Close(testutil.Context(t)))
+			}
+			leader := start(t, leaderCfg)
+			fail(start(t, cfg), "backup failed")
+			successor := start(t, cfg)
+			testutil.Must(t, leader.Close(testutil.Context(t)))
+			fail(successor, "no route to host")
+			fail(start(t, cfg), "disk full")
+			for _, msg := range []string{"backup failed", "no route to host", "disk full"} {
+				if got := testutil.ReadFile(t, alerts); strings.Count(got, msg) != 1 {
+					t.Errorf("got these alerts, want %q once:\n%s", msg, got)
+				}
+			}
+		})
 	}
 }
 

@@ -85,6 +85,7 @@ func (n *nestedMode) close(ctx context.Context) error {
 	ctx, stop := n.master.deliveryContext(ctx, buffers)
 	defer stop()
 	err, commitErr := n.closeAndDrain(ctx, buffers)
+	n.stopAlerts()
 	n.lastStats(true)
 	return errors.Join(err, cmp.Or(undeliveredError(buffers, ring.FileStatus.RecountUnacked, context.Cause(ctx)), commitErr))
 }

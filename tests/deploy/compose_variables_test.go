@@ -54,6 +54,7 @@ func commonEffects(servers, collectors string) []effect {
 		{"STREAM_KEEP=2h", collectors, setting("LOGBRAID_STREAM_KEEP"), "2h"},
 		{"ALERT=http://127.0.0.1/hook", collectors, setting("LOGBRAID_ALERT"), "xxxxx"}, // masked
 		{"ALERT_LEVEL=error", collectors, setting("LOGBRAID_ALERT_LEVEL"), "error"},
+		{"PAGE_URL=https://logs.test/", collectors, setting("LOGBRAID_PAGE_URL"), "https://logs.test/"},
 		{"EXTRA_HANDLERS=file://a.log?rotate=1MiB&keep=2", collectors, lastHandler, "file://a.log?rotate=1MiB&keep=2"},
 		{"STUCK_AFTER=7s", "worker", service.stuckAfter, "7s"},
 		{"BATCH_WAIT=100ms", "worker", service.batchWait, "100ms"},

@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -14,8 +15,11 @@ import (
 	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	ui "github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -125,6 +129,41 @@ func TestTokenOpensThePageAndStaysWithItsOrigin(t *testing.T) {
 	b.do(chromedp.Navigate(origin))
 	if text := b.text("body"); !strings.Contains(text, "needs the current ?token=") || !strings.Contains(text, "LOGBRAID_HTTP_TOKEN") {
 		t.Errorf("without the token the page shows %q", text)
+	}
+}
+
+func TestLinkOfAnAlertAsksForTheTokenAndShowsItsGroup(t *testing.T) {
+	b := open(t)
+	dir, address := t.TempDir(), fmt.Sprint("127.0.0.1:", freeport.Get(t))
+	alerts := filepath.Join(t.TempDir(), "alerts")
+	job := testutil.Value(embedded.Start(t.Context(), embedded.Config{
+		Dir: dir, Alert: fmt.Sprintf("cat >%q", alerts), AlertLevel: record.Error, PageURL: "http://" + address, ConsoleErr: io.Discard,
+	}))
+	log := testutil.Value(job.Publisher("w1")).Logger("shop")
+	log.Error("payment failed")
+	log.Warn("slow query")
+	testutil.Must(t, job.Close(t.Context()))
+	words := strings.Fields(testutil.ReadFile(t, alerts))
+	link := words[len(words)-1]
+
+	m, _ := start(t, dir, address)
+	_, token, _ := strings.Cut(m.PageURL(), "?token=")
+	enter := func(text string) {
+		t.Helper()
+		b.awaitText("h1", "token")
+		b.until(`document.getElementById("token").onsubmit !== null`)
+		b.do(chromedp.SendKeys(chromedp.CSS("#token input"), text+kb.Enter))
+	}
+	for _, given := range []string{token, m.PageURL()} {
+		b.do(chromedp.Navigate("about:blank"), chromedp.Navigate(link))
+		enter("wrong")
+		b.until(`location.search === "?token=wrong"`)
+		enter(given)
+		b.awaitText("#live", "payment failed")
+		b.awaitText("#groups .chosen", "payment failed")
+		if records := b.text("#live"); strings.Contains(records, "slow query") {
+			t.Errorf("got the records of another group:\n%s", records)
+		}
 	}
 }
 

@@ -1,9 +1,14 @@
-// Package alert notifies users of the errors in a log. Each group alerts once per command, and again after an hour of
-// silence. The package reads the log's files, so it cannot block the writer.
+// Package alert notifies users of changes in a log: a new group of errors, another death, a surge, an outage, and the end of
+// the last two. The package reads the log's files, so it cannot block the writer.
 //
 // Its state file holds the groups and the log position up to which they were counted. A restart resumes from there.
 //
 //	alert.go      the goroutine that reads the log once a second
+//	count.go      adds a record to its group's history
+//	rates.go      a group's usual rate, and its surges
+//	deaths.go     an app's deaths, and the pause between their alerts
+//	decide.go     which alert a group's history makes due
+//	outages.go    the goroutine that alerts on outages
 //	schedule.go   when the next message is due
 //	pending.go    which groups must alert; sends one message for them
 //	close.go      the last messages, when the job ends
@@ -12,6 +17,7 @@
 //	send.go       delivery to a webhook or a command
 //	cancel_*.go   ends a command that has timed out
 //	state.go      the state file
+//	share.go      jobs that share a directory
 //	upgrade.go    migrates groups that were saved under another groups.RulesVersion
 //	check.go      validates the settings
 package alert
@@ -24,12 +30,16 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/guard"
+	"github.com/logbraid/logbraid/internal/base/machine"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -48,30 +58,49 @@ type Config struct {
 	WorkDir          string       // where the command runs; "" means the working directory
 	Level            record.Level // minimum level; zero means warn
 	AlertOnNewCauses bool         // also alert on a new cause in a group that has already alerted
-	Stats            func() collector.Stats
+	PageURL          string       // where people reach the status page; "" means that messages have no links
 	Diagnostics      *slog.Logger // nil means standard error
+
+	// The collector in this process. Both are nil in a job that shares another's directory, which sets Dir instead.
+	Stats      func() collector.Stats
+	LastOutage func() *layout.Outage
+	Dir        string
 }
 
-// An Alerter follows a log from Start to Close. Its goroutine owns the fields until it exits; then Close does.
+// An Alerter follows a log from Start to Close. The goroutine of run owns the fields that change until it exits; then Close does.
 type Alerter struct {
 	Config
-	dir  string                                       // the log directory
-	send func(ctx context.Context, text string) error // delivers one message to Target
-	stop chan struct{}                                // closed to end the goroutine
-	done chan struct{}                                // closed when the goroutine has ended
+	origin
+	send      sender
+	stop      chan struct{} // closed to end the goroutines
+	running   sync.WaitGroup
+	startedAt time.Time
+	outages   outageList // shared with the goroutine of watchOutages
+
+	// Sharing the directory.
+	release     func() // releases the locks; nil until they are held
+	isGuest     bool   // another process has alerts.json
+	startedLate bool   // another process may have read beyond from
 
 	// Reading the log.
-	handlerIndex int          // index of the handler whose file is read; -1 if there is none
-	file         string       // that file, relative to dir
-	tail         *follow.Tail // reads file; nil until the log exists
-	lastReadErr  string       // the last read error, so that repeats are not logged
+	handlerIndex int           // index of the handler whose file is read; -1 if there is none
+	file         string        // that file, relative to dir
+	tail         *follow.Tail  // reads file; nil until the log exists and the locks are held
+	from         layout.Cursor // where this process has found the log
+	committed    layout.Cursor // its end at the last read
+	heardUntil   time.Time     // when all records had last arrived and been read
+	lastReadErr  string        // the last read error, so that repeats are not logged
 
 	// What was read, and which of it has alerted.
 	groups       *groups.Set           // a group is Reported once it has alerted
 	commands     commandsByGroup       // a group alerts once for each of its commands
 	commandCache map[string]jobCommand // results of commandOf, by job and app
 	legacyGroups []groups.Group        // formed by older rules; a new group that resembles one does not alert
+	rates        map[string]*rates     // by the group's Key
+	deaths       map[string]deaths     // by app
+	recentDeaths outcome.RecentDeaths  // so that several reports of a death count once
 	savedAt      time.Time             // when the state file was last written
+	savedOutages []outage              // what it has of outages
 
 	schedule schedule // when to send the next message
 }
@@ -79,7 +108,21 @@ type Alerter struct {
 // Start follows the log of a running collector.
 func Start(cfg Config) *Alerter { return start(cfg, newSender(cfg.Target, cfg.WorkDir)) }
 
-func start(cfg Config, send func(ctx context.Context, text string) error) *Alerter {
+func start(cfg Config, send sender) *Alerter {
+	a := newAlerter(cfg, send)
+	a.running.Go(a.run)
+	a.running.Go(a.watchOutages)
+	return a
+}
+
+func newAlerter(cfg Config, send sender) *Alerter {
+	isShared := cfg.Stats == nil
+	if isShared {
+		cfg.Stats = statsOfDir(cfg.Dir)
+	}
+	if cfg.LastOutage == nil {
+		cfg.LastOutage = func() *layout.Outage { return nil }
+	}
 	cfg.Level = cmp.Or(cfg.Level, record.Warn)
 	if cfg.Diagnostics == nil { // alerts must not fail silently: the user relies on them instead of watching the log
 		cfg.Diagnostics = diagnostics.Logfmt(os.Stderr, slog.LevelInfo)
@@ -87,10 +130,13 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	stats := cfg.Stats()
 	a := &Alerter{
 		Config:       cfg,
-		dir:          stats.Dir,
+		origin:       origin{host: machine.HostName(), dir: stats.Dir, pageURL: cfg.PageURL},
+		startedAt:    time.Now(),
+		startedLate:  isShared,
+		rates:        map[string]*rates{},
+		deaths:       map[string]deaths{},
 		send:         send,
 		stop:         make(chan struct{}),
-		done:         make(chan struct{}),
 		groups:       groups.NewSet(cfg.Level),
 		commands:     commandsByGroup{},
 		commandCache: map[string]jobCommand{},
@@ -106,6 +152,9 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	}
 	var complete bool
 	a.handlerIndex, complete = sourceHandlerIndex(urls, cfg.Level)
+	if a.handlerIndex >= 0 {
+		a.from = layout.Cursor(stats.Handlers[a.handlerIndex].From)
+	}
 	if !complete {
 		fields := []any{"add", "json://" + filepath.ToSlash(a.dir) + "/errors.jsonl?level=" + cfg.Level.String()}
 		if a.handlerIndex >= 0 {
@@ -113,27 +162,37 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		}
 		a.Diagnostics.Warn("some alerts can never fire: no JSON file gets all records at the alert level", fields...)
 	}
-	go a.run()
 	return a
 }
 
 func (a *Alerter) run() {
-	defer close(a.done)
 	_ = guard.Run(func() { _ = a.groupNewRecords(readBudget) }) // fixes the starting position, if the log exists yet
+	a.eachSecond(a.tick)
+}
+
+// eachSecond calls step until Close. After a panic in a record, the next call resumes behind that record.
+func (a *Alerter) eachSecond(step func()) {
 	for {
 		select {
 		case <-a.stop:
 			return
 		case <-time.After(time.Second):
-			_ = guard.Run(a.tick) // the next one resumes after the record
+			_ = guard.Run(step)
 		}
 	}
 }
 
 // tick reads the new records, and then takes at most one step: it schedules a message, sends one, or saves the state.
 func (a *Alerter) tick() {
-	a.logReadError(a.groupNewRecords(readBudget))
+	err := a.groupNewRecords(readBudget)
+	a.logReadError(err)
+	if a.tail == nil {
+		return
+	}
 	now := time.Now()
+	if err == nil && now.Sub(a.startedAt) >= backlogWait && !a.outages.mayHaveBacklog(now) {
+		a.heardUntil = now
+	}
 	switch phase := a.schedule.phaseAt(now); {
 	case phase == phaseIdle && len(a.pendingGroups()) > 0:
 		a.schedule.advance(groupsPending, now, nil)
@@ -141,7 +200,7 @@ func (a *Alerter) tick() {
 		if err := a.sendPending(sendTimeout, ""); err != nil {
 			a.logSendError(err, true)
 		}
-	case a.tail != nil && now.Sub(a.savedAt) > saveInterval:
+	case now.Sub(a.savedAt) > saveInterval || !slices.Equal(a.savedOutages, a.outages.snapshot()):
 		a.save("")
 	}
 }
@@ -159,18 +218,24 @@ func (a *Alerter) groupNewRecords(limit time.Duration) error {
 		return nil
 	}
 	h := a.Stats().Handlers[a.handlerIndex]
-	committed := layout.Cursor(h.To)
-	if a.tail == nil {
-		if committed.Generation == 0 {
+	if h.To.Generation == 0 {
+		return nil
+	}
+	if a.release == nil {
+		if !a.claim() {
 			return nil
 		}
+		h = a.Stats().Handlers[a.handlerIndex] // the last holder of the locks may have read further
+	}
+	a.committed = layout.Cursor(h.To)
+	if a.tail == nil {
 		a.file = h.File
-		a.load(layout.Cursor(h.From))
+		a.load()
 	}
 	ctx, cancel := awake.WithTimeout(context.Background(), limit)
 	defer cancel()
 	for {
-		line, err := a.tail.Next(ctx, committed)
+		line, err := a.tail.Next(ctx, a.committed)
 		if a.tail.MissedFiles > 0 {
 			a.Diagnostics.Warn("log files were deleted before they were read for alerts", "files", a.tail.MissedFiles)
 			a.tail.MissedFiles = 0
@@ -183,18 +248,4 @@ func (a *Alerter) groupNewRecords(limit time.Duration) error {
 		}
 		a.groupRecord(line)
 	}
-}
-
-// groupRecord counts a record in its group, and notes the command that logged it.
-func (a *Alerter) groupRecord(line []byte) {
-	g := a.groups.Add(line)
-	if g == nil {
-		return
-	}
-	_ = guard.Run(func() { // after a panic the group alerts without its command
-		if g.Count == 1 {
-			a.inheritReported(g)
-		}
-		a.commands.add(g, a.commandOf(line).narrowToWorker(g, line), line)
-	})
 }

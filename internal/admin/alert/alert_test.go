@@ -8,8 +8,10 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -34,6 +37,12 @@ type fakeCollector struct {
 	fields string // added to each record: JSON with a leading comma
 	logger string // of each record, if set
 	worker string // likewise
+	run    string // likewise
+
+	target, pageURL string
+	level           record.Level
+	outage          atomic.Pointer[layout.Outage]
+	hang            atomic.Pointer[chan struct{}] // reading waits until it is closed
 
 	retryAfter  time.Duration // of a failure
 	diagnostics bytes.Buffer
@@ -52,24 +61,36 @@ func newFakeCollector(t *testing.T) *fakeCollector {
 	return l
 }
 
-func (l *fakeCollector) start() *Alerter {
+func (l *fakeCollector) start() *Alerter { return start(l.config(), l.receive) }
+
+func (l *fakeCollector) config() Config {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.file.From = l.file.To
 	stats := func() collector.Stats {
+		if thaw := l.hang.Load(); thaw != nil {
+			<-*thaw
+		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
 	}
-	return start(Config{AlertOnNewCauses: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.diagnostics, nil))}, func(_ context.Context, text string) error {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if l.fail > 0 {
-			l.fail--
-			return export.StatusError{Status: 429, RetryAfter: l.retryAfter}
-		}
-		l.sent = append(l.sent, text)
-		l.whileSending, _ = os.ReadFile(filepath.Join(l.dir, ".logbraid", "alerts.json"))
-		return nil
-	})
+	return Config{
+		Target: l.target, Level: l.level, PageURL: l.pageURL, AlertOnNewCauses: l.causes, Stats: stats, LastOutage: l.outage.Load,
+		Diagnostics: slog.New(slog.NewTextHandler(&l.diagnostics, nil)),
+	}
+}
+
+func (l *fakeCollector) receive(_ context.Context, m Message) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.fail > 0 {
+		l.fail--
+		return export.StatusError{Status: 429, RetryAfter: l.retryAfter}
+	}
+	l.sent = append(l.sent, m.String())
+	l.whileSending, _ = os.ReadFile(filepath.Join(l.dir, ".logbraid", "alerts.json"))
+	return nil
 }
 
 func (l *fakeCollector) logError(format string, args ...any) {
@@ -85,6 +106,10 @@ func (l *fakeCollector) log(level record.Level, msg string) {
 	line.Start(time.Now().Add(-l.recordAge), level, cmp.Or(l.logger, "orders"), msg)
 	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.JobRunID(l.job, fmt.Sprint("RUN000000", l.seq%2))}
 	id.Worker = cmp.Or(l.worker, id.Worker)
+	id.Run = cmp.Or(l.run, id.Run)
+	if msg == wire.MsgOutage || msg == wire.MsgVanished {
+		id.App = wire.OwnLogger
+	}
 	text := wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)
 	testutil.AppendFile(l.t, filepath.Join(l.dir, "app.jsonl"), string(text))
@@ -99,18 +124,26 @@ func (l *fakeCollector) failNext(messages int) {
 	l.fail = messages
 }
 
-// wantAlerts checks that the messages since the last call contain the texts, one each.
-func (l *fakeCollector) wantAlerts(texts ...string) {
-	l.t.Helper()
+// takeAlerts returns the messages since the last call.
+func (l *fakeCollector) takeAlerts() []string {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	sent := l.sent
 	l.sent = nil
-	l.mu.Unlock()
+	return sent
+}
+
+var groupID = regexp.MustCompile(` \[group ([0-9a-f]{6})\]`)
+
+// wantAlerts checks that the messages since the last call contain the texts, one each, apart from the IDs of their groups.
+func (l *fakeCollector) wantAlerts(texts ...string) {
+	l.t.Helper()
+	sent := l.takeAlerts()
 	if len(sent) != len(texts) {
 		l.t.Fatalf("sent %q, want %q", sent, texts)
 	}
 	for i, text := range texts {
-		if !strings.Contains(sent[i], text) {
+		if !strings.Contains(groupID.ReplaceAllString(sent[i], ""), text) {
 			l.t.Errorf("sent %q, want %q", sent[i], text)
 		}
 	}
@@ -212,7 +245,7 @@ func TestManyGroupsAreRateLimited(t *testing.T) {
 		}
 		time.Sleep(100 * time.Second)
 		l.mu.Lock()
-		if len(l.sent) != 2 || len(l.sent[0]) > 2000 || !strings.Contains(l.sent[0], "and 12 more") {
+		if len(l.sent) != 2 || len(l.sent[0]) > 2000 || !strings.Contains(l.sent[0], " more; ") {
 			t.Errorf("%q", l.sent)
 		}
 		l.mu.Unlock()

@@ -24,13 +24,31 @@ const (
 // Alerts that cannot be sent now are sent by the next start.
 func (a *Alerter) Close() {
 	close(a.stop)
-	<-a.done
-	_ = guard.Run(a.flush) // the state is saved before each message
+	a.running.Wait()
+	_ = guard.Run(func() { // the state is saved before each message
+		a.flush()
+		if a.tail != nil {
+			a.serveOthers()
+		}
+	})
 }
 
+// flush reads the rest of the log, sends what is due, and releases the locks.
 func (a *Alerter) flush() {
+	defer func() {
+		if a.release != nil {
+			a.release()
+		}
+	}()
+	a.outages.observe(a.LastOutage)
 	err := a.groupNewRecords(closeTimeout)
 	a.logReadError(err)
+	if err == nil && !a.outages.mayHaveBacklog(time.Now()) { // a job may be too short for tick to get here
+		a.heardUntil = time.Now()
+	}
+	if err := a.sendOutages(closeTimeout); err != nil {
+		a.logSendError(err, false)
+	}
 	lastLine := ""
 	if errors.Is(err, context.DeadlineExceeded) {
 		lastLine = typed.RewriteCommands(`timed out reading the end of the log; see "logbraid errors"`)

@@ -7,7 +7,11 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/internal/base/machine"
+	"github.com/logbraid/logbraid/internal/base/shell"
 )
 
 func TestAlertHasErrorText(t *testing.T) {
@@ -47,7 +51,7 @@ func TestAlertHasErrorText(t *testing.T) {
 			}
 			a.Close()
 		})
-		got := strings.Join(l.sent, "\n")
+		got, _, _ := strings.Cut(strings.Join(l.sent, "\n"), " [group ")
 		if !strings.Contains(got, reason) || !strings.Contains(got, "trial failed") {
 			t.Errorf("round %d: got %q, want the message and %q", round, got, reason)
 		}
@@ -64,4 +68,27 @@ func TestShortAlertKeepsFieldOrder(t *testing.T) {
 	l.logError("failed")
 	a.Close()
 	l.wantAlerts("shop: ERROR orders[w1] failed trial=17 error=full")
+}
+
+func TestAlertLeadsToItsGroups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newFakeCollector(t)
+		l.pageURL = "https://a.test/logs"
+		a := l.start()
+		defer a.Close()
+		l.logError("disk full")
+		time.Sleep(time.Second)
+		l.logError("no route to host")
+		time.Sleep(time.Minute)
+		got := l.takeAlerts()[0]
+		ids := groupID.FindAllStringSubmatch(got, -1)
+		want := fmt.Sprintf(`shop: ERROR orders[w1] disk full [group %[1]s]
+shop: ERROR orders[w0] no route to host [group %[2]s]
+on %[3]s: logbraid errors %[1]s --dir %[4]s
+https://a.test/logs/#group=%[1]s
+https://a.test/logs/#group=%[2]s`, ids[0][1], ids[1][1], machine.HostName(), shell.Quote(l.dir))
+		if got != want {
+			t.Errorf("got\n%s\nwant\n%s", got, want)
+		}
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
@@ -15,25 +14,43 @@ import (
 // time.
 const maxGroupsPerKind = 10
 
-// isPending reports whether a group has not alerted yet, or has a new cause or command.
-func (a *Alerter) isPending(g *groups.Group) bool {
-	if g.Level < a.Level {
-		return false
-	}
+func (a *Alerter) historyOf(g *groups.Group) history {
+	key := g.Key()
 	hasNewCause := a.AlertOnNewCauses && g.NewCauses() != nil
-	hasNewCommand := len(a.commands.pending(g)) > 0
-	return !g.Reported || hasNewCause || hasNewCommand
+	h := history{reported: g.Reported, newDetail: hasNewCause || len(a.commands.pending(g)) > 0}
+	if r := a.rates[key]; r != nil {
+		h.surge = r.Surge
+	}
+	if d := a.deaths[g.App]; d.Group == key {
+		h.deaths = d
+	}
+	return h
+}
+
+// dueChange returns what a group must alert of now.
+func (a *Alerter) dueChange(g *groups.Group) change {
+	if g.Level < a.Level {
+		return noChange
+	}
+	return decide(a.historyOf(g), time.Now(), a.heardUntil)
 }
 
 // pendingGroups returns the groups that must alert. Each list becomes one line of the message. The most severe come
 // first, then the oldest.
 func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
 	for _, similar := range a.groups.ByKind() {
-		similar = slices.DeleteFunc(similar, func(g *groups.Group) bool { return !a.isPending(g) })
-		if len(similar) > maxGroupsPerKind {
-			lines = append(lines, similar)
+		var fresh []*groups.Group
+		for _, g := range similar {
+			if due := a.dueChange(g); due == newGroup {
+				fresh = append(fresh, g)
+			} else if due != noChange {
+				lines = append(lines, []*groups.Group{g})
+			}
+		}
+		if len(fresh) > maxGroupsPerKind {
+			lines = append(lines, fresh)
 		} else {
-			lines = slices.AppendSeq(lines, slices.Chunk(similar, 1))
+			lines = slices.AppendSeq(lines, slices.Chunk(fresh, 1))
 		}
 	}
 	slices.SortFunc(lines, func(a, b []*groups.Group) int {
@@ -49,17 +66,15 @@ func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
 func (a *Alerter) sendPending(timeout time.Duration, lastLine string) error {
 	defer a.save("")
 	a.schedule.advance(sendStarted, time.Now(), nil)
-	text, included := FormatMessage(a.pendingGroups(), a.commands)
-	text = strings.TrimSpace(text + "\n" + lastLine)
-	if text == "" {
+	pending := a.pendingGroups()
+	if len(pending) == 0 && lastLine == "" {
 		return nil
 	}
+	m, included := Format{a.origin, a.commands, a.describeChange, lastLine}.Message(pending)
 	undo := a.markSent(included)
-	a.save(text)
+	a.save(m.Text)
 
-	ctx, cancel := awake.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	if err := a.send(ctx, text); err != nil {
+	if err := a.sendWithin(timeout, m); err != nil {
 		a.restorePending(undo)
 		a.schedule.advance(sendFailed, time.Now(), err)
 		return err
@@ -68,10 +83,16 @@ func (a *Alerter) sendPending(timeout time.Duration, lastLine string) error {
 	return nil
 }
 
-// pendingMarks are the three things that make a group pending, as they were before markSent.
+func (a *Alerter) sendWithin(timeout time.Duration, m Message) error {
+	ctx, cancel := awake.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return a.send(ctx, m)
+}
+
+// pendingMarks are the things that make a group pending, as they were before markSent.
 type pendingMarks struct {
 	group    *groups.Group
-	reported bool             // false if the group itself is new
+	history  history
 	messages []groups.Message // IsNewCause marks its new causes
 	commands []jobCommand     // Pending marks its new commands
 }
@@ -79,9 +100,18 @@ type pendingMarks struct {
 // markSent records that groups have alerted. restorePending undoes that, provided that no record is counted in between.
 func (a *Alerter) markSent(included []*groups.Group) (undo []pendingMarks) {
 	for _, g := range included {
-		undo = append(undo, pendingMarks{g, g.Reported, slices.Clone(g.Messages), a.commands[g.Key()]})
-	}
-	for _, g := range included {
+		h := a.historyOf(g)
+		undo = append(undo, pendingMarks{g, h, slices.Clone(g.Messages), a.commands[g.Key()]})
+		switch a.dueChange(g) {
+		case surgeBegan:
+			a.rates[g.Key()].Surge.Told = true
+		case surgeEnded:
+			a.rates[g.Key()].Surge = surge{}
+		}
+		if h.deaths.Untold > 0 {
+			h.deaths.markTold(time.Now())
+			a.deaths[g.App] = h.deaths
+		}
 		g.MarkReported()
 		a.commands.markSent(g)
 	}
@@ -89,9 +119,15 @@ func (a *Alerter) markSent(included []*groups.Group) (undo []pendingMarks) {
 }
 
 func (a *Alerter) restorePending(undo []pendingMarks) {
-	for _, marks := range undo {
+	for _, marks := range slices.Backward(undo) {
 		g := marks.group
-		g.Reported = marks.reported
+		g.Reported = marks.history.reported
+		if r := a.rates[g.Key()]; r != nil {
+			r.Surge = marks.history.surge
+		}
+		if marks.history.deaths.Untold > 0 {
+			a.deaths[g.App] = marks.history.deaths
+		}
 		g.Messages = marks.messages
 		a.commands[g.Key()] = marks.commands
 	}

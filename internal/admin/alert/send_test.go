@@ -31,13 +31,13 @@ func TestWebhookErrorsGiveCauseWithoutURL(t *testing.T) {
 	}))
 	defer s.Close()
 	for status, want := range map[int]string{200: "<nil>", 301: "redirect", 302: "redirect", 307: "web page", 404: "404 Not Found: no_service", 429: "429"} {
-		err := newSender(fmt.Sprint(s.URL, "/hooks/secret?", status), "")(t.Context(), "x")
+		err := newSender(fmt.Sprint(s.URL, "/hooks/secret?", status), "")(t.Context(), Message{Text: "x"})
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "secret") || status == 429 && export.RetryAfter(err) != time.Minute {
 			t.Errorf("%d: %v", status, err)
 		}
 	}
 	s.Close()
-	if err := newSender(s.URL+"/secret", "")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
+	if err := newSender(s.URL+"/secret", "")(t.Context(), Message{}); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
 		t.Errorf("a webhook that is away: %v", err)
 	}
 }
@@ -48,7 +48,7 @@ func TestPayloadEscapesChatMarkup(t *testing.T) {
 		Flags         int
 		Mentions      json.RawMessage `json:"allowed_mentions"`
 	}
-	testutil.Must(t, json.Unmarshal(payload("Foo.__init__()\n```\n![open](https://a.test) <!channel> @here `"), &got))
+	testutil.Must(t, json.Unmarshal(payload(Message{Text: "Foo.__init__()\n```\n![open](https://a.test) <!channel> @here `"}), &got))
 	for _, text := range []string{got.Text, got.Content} {
 		if !strings.HasPrefix(text, "```\nFoo.__init__()") || !strings.HasSuffix(text, "\n```") || strings.Count(text, "`") != 6 {
 			t.Errorf("not one code block: %q", text)
@@ -63,7 +63,7 @@ func TestPayloadEscapesChatMarkup(t *testing.T) {
 func TestPayloadHasNoHTMLEntities(t *testing.T) {
 	const message = "a & b in <module>"
 	var got struct{ Text, Content string }
-	testutil.Must(t, json.Unmarshal(payload(message), &got))
+	testutil.Must(t, json.Unmarshal(payload(Message{Text: message}), &got))
 	if want := "```\na & b in \u02c2module\u02c3\n```"; got.Text != want {
 		t.Errorf("got the text %q, want %q", got.Text, want)
 	}
@@ -75,11 +75,11 @@ func TestPayloadHasNoHTMLEntities(t *testing.T) {
 func TestCommandSenderPipesAlertAndRedactsErrors(t *testing.T) {
 	needs.Program(t, "sh")
 	path := filepath.Join(t.TempDir(), "got")
-	testutil.Must(t, newSender("cat > '"+path+"'", "")(t.Context(), "a\nb"))
+	testutil.Must(t, newSender("cat > '"+path+"'", "")(t.Context(), Message{"a", []string{"b"}}))
 	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {
 		t.Errorf("%q", text)
 	}
-	err := newSender("echo no https://a.test/secret key=secret0123456789; exit 3", "")(t.Context(), "")
+	err := newSender("echo no https://a.test/secret key=secret0123456789; exit 3", "")(t.Context(), Message{})
 	if err == nil || !strings.HasSuffix(err.Error(), "no xxxxx key=xxxxx") {
 		t.Error(err)
 	}
@@ -113,5 +113,25 @@ func TestCheckRejectsInvalidDestinations(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	if err := CheckConfig("cat", 0, "logs", nil); err == nil || !strings.Contains(err.Error(), "needs sh") {
 		t.Errorf("without a shell: %v", err)
+	}
+}
+
+func TestLinksFollowTheCodeBlock(t *testing.T) {
+	var got struct{ Text, Content string }
+	testutil.Must(t, json.Unmarshal(payload(Message{"failed", []string{"https://a.test/#group=1"}}), &got))
+	if want := "```\nfailed\n```\n<https://a.test/#group=1>"; got.Text != want || got.Content != want {
+		t.Errorf("got %+v, want %q in both", got, want)
+	}
+}
+
+func TestPageURLWithATokenIsRejected(t *testing.T) {
+	for address, valid := range map[string]bool{
+		"": true, "http://n1:9464": true, "https://a.test/logs/": true,
+		"http://a.test/?token=secret": false, "https://me:secret@a.test": false, "https://a.test/#secret": false,
+		"a.test/secret": false, "https:///secret": false, "https://a.test/secret>": false,
+	} {
+		if err := CheckPageURL(address); (err == nil) != valid || strings.Contains(fmt.Sprint(err), "secret") {
+			t.Errorf("%s: got %v, want it to be valid: %t", address, err, valid)
+		}
 	}
 }

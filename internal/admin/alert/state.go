@@ -2,6 +2,7 @@ package alert
 
 import (
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -16,7 +17,8 @@ import (
 
 const stateVersion = 1
 
-// state is the content of alerts.json, from which a restart resumes.
+// state is the content of alerts.json, from which a restart resumes. A release ignores the keys that it does not know, so a new key
+// needs no new version. That would make an older release send every alert again.
 type state struct {
 	Version         int            `json:"version"`
 	File            string         `json:"file"`
@@ -26,23 +28,58 @@ type state struct {
 
 	Commands commandsByGroup `json:"commands,omitempty"`
 
+	Rates   map[string]*rates `json:"rates,omitempty"`
+	Deaths  map[string]deaths `json:"deaths,omitempty"`
+	Outages []outage          `json:"outages,omitempty"`
+	SavedAt time.Time         `json:"saved,omitzero"`
+
 	RulesVersion int            `json:"rules"`             // the groups.RulesVersion version that formed Groups
 	LegacyGroups []groups.Group `json:"earlier,omitempty"` // see regroup
 
 	V0Groups []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Cursor
 }
 
-func (a *Alerter) statePath() string { return layout.StatePath(a.dir, layout.AlertsFile) }
-
-// load resumes at the position that the previous start saved. Without a usable state it begins at start, where this instance of
-// the collector began to write.
-func (a *Alerter) load(start layout.Cursor) {
-	var s state
-	if _, err := statefile.Load(a.statePath(), stateVersion, &s); err != nil {
-		a.Diagnostics.Warn("cannot read which alerts were sent; each group counts as new", "error", err)
-		s = state{}
+func (a *Alerter) statePath() string {
+	if a.isGuest {
+		return a.targetPath(".json")
 	}
-	if s.InFlightMessage != "" {
+	return layout.StatePath(a.dir, layout.AlertsFile)
+}
+
+func (a *Alerter) readState(path string) (s state) {
+	if _, err := statefile.Load(path, stateVersion, &s); err != nil {
+		a.Diagnostics.Warn("cannot read which alerts were sent; each group counts as new", "error", err)
+		return state{}
+	}
+	return s
+}
+
+// chooseState returns alerts.json, or what a guest with this target has left if that knows more. isBorrowed means that another
+// process goes on with the result, and sends its pending alerts.
+func (a *Alerter) chooseState() (s state, isBorrowed bool) {
+	s = a.readState(layout.StatePath(a.dir, layout.AlertsFile))
+	own := a.readState(a.targetPath(".json"))
+	isRecent := time.Since(own.SavedAt) < groups.QuietPeriod
+	if own.File == a.file && (s.Cursor.Before(own.Cursor) || a.isGuest && isRecent) {
+		return own, false
+	}
+	return s, a.isGuest
+}
+
+// load resumes at the position that the previous start saved. Without a usable state it begins at a.from.
+func (a *Alerter) load() {
+	s, isBorrowed := a.chooseState()
+	if !isBorrowed {
+		maps.Copy(a.deaths, s.Deaths)
+		a.outages.restore(s.Outages, time.Now())
+	}
+	for key, r := range s.Rates {
+		if r != nil && isBorrowed {
+			r.Surge = surge{}
+		}
+		a.rates[key] = r
+	}
+	if s.InFlightMessage != "" && !isBorrowed {
 		a.Diagnostics.Warn("the previous process exited while sending an alert; the alert may not have arrived", "alert", s.InFlightMessage)
 	}
 	for _, g := range s.V0Groups {
@@ -64,17 +101,34 @@ func (a *Alerter) load(start layout.Cursor) {
 			_ = guard.Run(func() { a.groups.Put(&g) })
 		}
 	}
-	if s.File != a.file {
-		s.Cursor = start
+	if isBorrowed {
+		a.markSent(a.groups.All())
 	}
-	a.tail = export.ResumeTail(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Cursor, start)
+	if s.File != a.file || isBorrowed || a.isGuest && s.Cursor.Before(a.from) {
+		s.Cursor = a.from
+	}
+	end := a.from // of what the state's writer can have read
+	if a.startedLate {
+		end = a.committed
+	}
+	a.tail = export.ResumeTail(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Cursor, end)
 	a.save("")
+	if !a.isGuest {
+		_ = os.Remove(a.targetPath(".json")) // there rarely is one
+	}
 }
 
 func (a *Alerter) save(sending string) {
 	a.savedAt = time.Now()
 	list, _ := a.groups.Snapshot()
-	a.commands = a.commands.forGroups(list)
+	exists := map[string]bool{}
+	for i := range list {
+		exists[list[i].Key()] = true
+	}
+	maps.DeleteFunc(a.commands, func(key string, commands []jobCommand) bool { return !exists[key] || len(commands) == 0 })
+	maps.DeleteFunc(a.rates, func(key string, _ *rates) bool { return !exists[key] })
+	maps.DeleteFunc(a.deaths, func(_ string, d deaths) bool { return !exists[d.Group] })
+	a.savedOutages = a.outages.snapshot()
 	s := state{
 		Version:         stateVersion,
 		File:            a.file,
@@ -84,6 +138,10 @@ func (a *Alerter) save(sending string) {
 		RulesVersion:    groups.RulesVersion,
 		LegacyGroups:    a.legacyGroups,
 		Commands:        a.commands,
+		Rates:           a.rates,
+		Deaths:          a.deaths,
+		Outages:         a.savedOutages,
+		SavedAt:         a.savedAt,
 	}
 	if err := statefile.SaveJSON(a.statePath(), s, statefile.ModePrivate); err != nil {
 		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)

@@ -28,7 +28,7 @@ func (s *Set) advance(g *Group, t time.Time) time.Time {
 	if redated {
 		t = s.Clock().UTC()
 	}
-	if t.Sub(trusted) >= QuietPeriod && t.Sub(g.Last).Abs() >= QuietPeriod {
+	if t.Sub(trusted) >= g.QuietPeriod() && t.Sub(g.Last).Abs() >= g.QuietPeriod() {
 		g.reappear(t)
 	}
 	switch {

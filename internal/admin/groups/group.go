@@ -65,6 +65,9 @@ type Group struct {
 	// count restarts at 0 and Reported is cleared.
 	Reported bool `json:"told,omitempty"`
 
+	// UsualSilence replaces QuietPeriod for this group if it is longer. The caller sets it.
+	UsualSilence time.Duration `json:"usual_silence,omitzero"`
+
 	// BelowError is how many of Count are below the error level. Records that share a stack may differ in level. It is not saved.
 	BelowError uint64 `json:"-"`
 
@@ -211,6 +214,9 @@ func (g *Group) CountsPerBar(chart histogram.Bars) []uint64 {
 
 // ExampleRef returns the location of the example in the log.
 func (g *Group) ExampleRef() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
+
+// QuietPeriod returns how long the group must be absent to count as new again.
+func (g *Group) QuietPeriod() time.Duration { return max(QuietPeriod, g.UsualSilence) }
 
 // reappear starts a new period of activity, because a record at time t ends a QuietPeriod.
 func (g *Group) reappear(t time.Time) {

@@ -56,9 +56,9 @@ func TestKeyValueLineWithoutMessageIsShown(t *testing.T) {
 	} {
 		set, line := groups.NewSet(record.Warn), storedLines([]byte(output))[0]
 		g := set.Add(line)
-		text, _ := alert.FormatMessage(set.ByKind(), nil)
+		message, _ := alert.Format{}.Message(set.ByKind())
 		onPage := newDisplayRecord(line, maxListedTextLen, nil)
-		for where, shown := range map[string]string{"errors": g.Description(), "the alert": text, "the page": onPage.Text + onPage.Fields} {
+		for where, shown := range map[string]string{"errors": g.Description(), "the alert": message.Text, "the page": onPage.Text + onPage.Fields} {
 			if !strings.Contains(shown, pairs) {
 				t.Errorf("%s: %s has %q", output, where, shown)
 			}
@@ -138,8 +138,9 @@ func checkWholePath(t *testing.T, output []byte) {
 	for _, g := range set.All() {
 		each = append(each, []*groups.Group{g})
 	}
-	text, included := alert.FormatMessage(each, nil)
-	if len(list) > 0 && len(included) == 0 || strings.ContainsAny(text, "\r\x1b") || strings.Count(text, "\n") > len(included) {
+	message, included := alert.Format{}.Message(each)
+	text := message.Text
+	if len(list) > 0 && len(included) == 0 || strings.ContainsAny(text, "\r\x1b") || strings.Count(text, "\n") > len(included)+1 {
 		t.Errorf("the alert for %d of %d groups reads %q", len(included), len(list), text)
 	}
 }

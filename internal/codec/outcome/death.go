@@ -49,6 +49,11 @@ func DeathOf(r *record.Record) (Death, bool) {
 	return d, d.Cause != ""
 }
 
+// PresumedDeath returns the death of a run that has vanished. A later report about that run repeats it.
+func (e Ending) PresumedDeath() Death {
+	return Death{Cause: Died, app: e.App, worker: e.Worker, run: e.Run}
+}
+
 // deathOfExit is DeathOf for an exit that the process announced. One with an unknown status may have been a success.
 func deathOfExit(r *record.Record) (Death, bool) {
 	_, fatal := r.Get(wire.FatalExitKey)

@@ -19,6 +19,11 @@ type Cursor struct {
 	Offset     int64  `json:"offset"`     // in the uncompressed text
 }
 
+// Before reports whether c is an earlier position than other.
+func (c Cursor) Before(other Cursor) bool {
+	return c.Generation < other.Generation || c.Generation == other.Generation && c.Offset < other.Offset
+}
+
 // HeadHash identifies a file by its first line, which neither renaming nor compression changes. It is 0 for a nil line.
 func HeadHash(firstLine []byte) uint32 {
 	if firstLine == nil {

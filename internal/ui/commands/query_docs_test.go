@@ -212,7 +212,9 @@ func TestErrorsGuideAlertExamples(t *testing.T) {
 	sh.Write("mail", "#!/bin/sh\ncat > sent\n")
 	_, section := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Alert on new errors")
 	blocks := shellListings(t, strings.Replace(section, "https://hooks.slack.com", webhook.URL, 1))
+	sh.Mask = regexp.MustCompile(varyingText.String() + `|\bon \S+: logbraid|--dir \S+`)
 	sh.Run(blocks[0])
+	sh.Expect(`eval "$(sed -n 's/^on [^:]*: //p' alerts.txt)"`, `Traceback`)
 	for export := range strings.Lines(blocks[1].Text) {
 		sh.Expect("rm -rf logs sent; "+export+"logbraid run -- python3 sync.py 2>/dev/null; cat sent", `KeyError: 'qty'`)
 	}
@@ -227,7 +229,7 @@ except OSError:
 `)
 	cause := listing.Parse(t, "the section", section).In("text")[0].Text
 	sh.Check(`job() { LOGBRAID_ALERT='cat > sent' LOGBRAID_ALERT_CAUSES=true logbraid run --app etl -- python3 job.py "$@" 2>/dev/null; }
-		job 36 'File name too long'; job 28 'No space left on device'; cat sent`, cause)
+		job 36 'File name too long'; job 28 'No space left on device'; head -1 sent`, cause)
 }
 
 func TestStatusPageGuideExamples(t *testing.T) {

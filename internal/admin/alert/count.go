@@ -1,0 +1,77 @@
+package alert
+
+import (
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/base/guard"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// groupRecord counts a record in its group and that group's history, and notes the command that logged it.
+func (a *Alerter) groupRecord(line []byte) {
+	g := a.groups.Add(line)
+	if g == nil {
+		return
+	}
+	_ = guard.Run(func() { // after a panic the group alerts without its command
+		if g.Count == 1 {
+			a.inheritReported(g)
+		}
+		command := a.commandOf(line)
+		a.commands.add(g, command.narrowToWorker(g, line), line)
+		mayBeOurs := wire.SummaryOf(line).MayHaveDeath // also set for the collector's warnings
+		if !mayBeOurs || !a.countIncident(g, line, command.jobStart) {
+			a.countRate(g, line)
+		}
+	})
+}
+
+// countIncident reports whether a record tells of an outage or a death. Those alert by rules of their own, and do not surge.
+func (a *Alerter) countIncident(g *groups.Group, line []byte, jobStart time.Time) bool {
+	r, _ := record.Parse(line) // the Set has parsed it before
+	if r.App == wire.OwnLogger && r.Msg == wire.MsgOutage {
+		g.MarkReported()
+		a.outages.observe(a.LastOutage)
+		a.outages.noteGroup(g.ID, r.Time)
+		return true
+	}
+	death, isDeath := outcome.DeathOf(&r)
+	ending := outcome.Of(&r)
+	vanished := ending.Failure == outcome.Vanished // all that shows of a killed container until its buffer is drained
+	if vanished {
+		death = ending.PresumedDeath()
+	} else if !isDeath {
+		return false
+	}
+	if !g.Reported {
+		jobStart = time.Time{}
+	}
+	d := a.deaths[g.App]
+	d.Group = g.Key()
+	if a.recentDeaths.Add(death) || vanished {
+		d.add(death.Cause, g.Last, jobStart)
+	}
+	a.deaths[g.App] = d
+	return true
+}
+
+func (a *Alerter) countRate(g *groups.Group, line []byte) {
+	now := time.Now()
+	head, _ := jsonline.ScanHead(line)
+	at, err := time.Parse(time.RFC3339, string(head.Time))
+	if err != nil || at.Sub(now) > groups.QuietPeriod { // as the Set dates it
+		at = now
+	}
+	key := g.Key()
+	r := a.rates[key]
+	if r == nil || r.Newest.time().Sub(now) > groups.QuietPeriod { // the clock was ahead
+		r = &rates{}
+		a.rates[key] = r
+	}
+	r.add(minuteOf(at), now)
+	g.UsualSilence = r.usualSilence()
+}

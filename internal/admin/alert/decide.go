@@ -1,0 +1,43 @@
+package alert
+
+import "time"
+
+// calmPeriod is how long a surge's group must be near its usual rate before the surge has ended.
+const calmPeriod = 15 * time.Minute
+
+// A history is all that decides whether a group alerts.
+type history struct {
+	reported  bool // it has alerted, and has not been absent for long since
+	newDetail bool // it has a new cause or command
+	surge     surge
+	deaths    deaths // of its app, if the newest is in this group
+}
+
+// A change is what a line of an alert reports.
+type change int
+
+const (
+	noChange change = iota
+	newGroup        // or a new cause or command in a known one
+	surgeBegan
+	moreDeaths
+	surgeEnded
+)
+
+// decide returns the alert that is due for a group. Silence does not end a surge unless the log is known to be whole, which it is up
+// to heardUntil.
+func decide(h history, now, heardUntil time.Time) change {
+	switch {
+	case h.reported && h.newDetail:
+		return newGroup
+	case h.surge.isOpen() && !h.surge.Told: // also for a group that returns with a surge
+		return surgeBegan
+	case !h.reported:
+		return newGroup
+	case h.deaths.Untold > 0 && now.Sub(h.deaths.ToldAt).Abs() >= h.deaths.Pause: // a corrected clock moves now back
+		return moreDeaths
+	case h.surge.isOpen() && heardUntil.Sub(h.surge.BusyAt) >= calmPeriod:
+		return surgeEnded
+	}
+	return noChange
+}
