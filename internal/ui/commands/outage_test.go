@@ -66,8 +66,9 @@ func TestErrorsGuideSilenceExamples(t *testing.T) {
 	t.Parallel()
 	sh := newManualShell(t, nil)
 	sh.Mask = varyingText
-	_, section := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Alert on silence")
-	page := listing.Parse(t, "the section", section)
+	guide, silence := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Alert on silence")
+	_, condition := cutSection(t, guide, "Alert on a condition")
+	page := listing.Parse(t, "the sections", silence+condition)
 	expectMail := func(crontab string, want bool) {
 		t.Helper()
 		for line := range strings.Lines(page.With(crontab).Text) {
@@ -97,5 +98,20 @@ func TestErrorsGuideSilenceExamples(t *testing.T) {
 	sh.Start("logbraid run --app backup -- false; logbraid run --app export -- echo exporting").Wait()
 	expectMail("--since 25h", true)
 	sh.Start("logbraid run --app backup -- true; logbraid run --app export -- echo export done").WaitOK()
+	expectMail("--since 25h", false)
+
+	sh.Start("rm -r logs; logbraid run --app shop -- sh -c 'seq 30; echo ERROR declined'").WaitOK()
+	expectMail("--having", false)
+	sh.Start("logbraid run --app shop -- echo ERROR declined").WaitOK()
+	expectMail("--having", true)
+
+	if sh.Start("command -v python3").Wait() != 0 {
+		t.Skip("the rest needs python3")
+	}
+	python := "PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=" + testutil.Value(filepath.Abs("../../../python")) + " LOGBRAID_APP=backup python3 backup.py "
+	sh.Write("backup.py", "import logbraid, sys\nlogbraid.setup_logging(dir='logs')\nsys.exit(int(sys.argv[1]))\n")
+	sh.Start("rm -r logs; logbraid run --app export -- echo exporting; " + python + "1").Wait()
+	expectMail("--since 25h", true)
+	sh.Start("logbraid run --app export -- echo export done; " + python + "0").WaitOK()
 	expectMail("--since 25h", false)
 }

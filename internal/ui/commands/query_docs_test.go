@@ -185,6 +185,7 @@ func TestErrorsGuideExamples(t *testing.T) {
 	page, levels := cutSection(t, page, "Log more for a while")
 	page, _ = cutSection(t, page, "Alert on new errors")
 	page, _ = cutSection(t, page, "Alert on silence")
+	page, _ = cutSection(t, page, "Alert on a condition")
 	page, _ = cutSection(t, page, "A job hangs") // see TestHangExample in tests/programs
 	sh.Run(shellListings(t, page)...)
 
