@@ -4,6 +4,7 @@ package compose
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"regexp"
 	"slices"
@@ -55,7 +56,8 @@ func (p pager) failPayments(ages ...time.Duration) {
 	testutil.Value(execute("", env, nil, harness.Program(p.t, "logbraid"), "exec", "--", "printf", "%s", records.String()))
 }
 
-// The long run also waits for the end of the surge, which takes 15 minutes.
+var surgeEnd = flag.Bool("surge-end", false, "also wait 15 minutes for the end of a surge, as the long run does")
+
 func TestEachIncidentAlerts(t *testing.T) {
 	const soon = 5 * time.Minute
 	commands := needCompose(t)
@@ -88,7 +90,7 @@ func TestEachIncidentAlerts(t *testing.T) {
 		"worker vanished", "records are not arriving", "records can arrive again",
 		"another death", "records are not arriving", "records can arrive again",
 	}
-	if long.Wanted() {
+	if *surgeEnd || long.Wanted() {
 		p.await("surge over", 1, 20*time.Minute)
 		want = append(want, "surge over")
 	}
