@@ -51,8 +51,11 @@ func (p pager) failPayments(ages ...time.Duration) {
 		fmt.Fprintf(&records, `{"time":%q,"level":"error","msg":"payment failed"}`+"\n", time.Now().Add(-age).Format(time.RFC3339))
 	}
 	password := p.shell(guide(p.t).With("/run/secrets/w1/password").Text)
-	env := harness.PlainEnv(fmt.Sprint("nats://127.0.0.1:", p.natsPort), "w1", "LOGBRAID_APP=shop", "LOGBRAID_BUFFER_DIR="+p.t.TempDir(),
-		"LOGBRAID_NATS_USER=w1", "LOGBRAID_NATS_PASSWORD="+password, "LOGBRAID_NATS_INBOX=_INBOX.w1")
+	env := []string{
+		fmt.Sprint("LOGBRAID_NATS_URL=nats://127.0.0.1:", p.natsPort), "LOGBRAID_APP=shop", "LOGBRAID_WORKER=w1",
+		"LOGBRAID_NATS_USER=w1", "LOGBRAID_NATS_PASSWORD=" + strings.TrimSpace(password), "LOGBRAID_NATS_INBOX=_INBOX.w1",
+		"LOGBRAID_BUFFER_DIR=" + p.t.TempDir(),
+	}
 	testutil.Value(execute("", env, nil, harness.Program(p.t, "logbraid"), "exec", "--", "printf", "%s", records.String()))
 }
 
