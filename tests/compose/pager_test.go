@@ -52,7 +52,7 @@ func (p pager) failPayments(ages ...time.Duration) {
 	}
 	password := p.shell(guide(p.t).With("/run/secrets/w1/password").Text)
 	env := []string{
-		fmt.Sprint("LOGBRAID_NATS_URL=nats://127.0.0.1:", p.natsPort), "LOGBRAID_APP=shop", "LOGBRAID_WORKER=w1",
+		fmt.Sprint("LOGBRAID_NATS_URL=nats://127.0.0.1:", p.natsPort), "LOGBRAID_APP=etl", "LOGBRAID_WORKER=w1",
 		"LOGBRAID_NATS_USER=w1", "LOGBRAID_NATS_PASSWORD=" + strings.TrimSpace(password), "LOGBRAID_NATS_INBOX=_INBOX.w1",
 		"LOGBRAID_BUFFER_DIR=" + p.t.TempDir(),
 	}

@@ -59,8 +59,8 @@ func (a *Alerter) readState(path string) (s state) {
 func (a *Alerter) chooseState() (s state, isBorrowed bool) {
 	s = a.readState(layout.StatePath(a.dir, layout.AlertsFile))
 	own := a.readState(a.targetPath(".json"))
-	isRecent := time.Since(own.SavedAt) < groups.QuietPeriod
-	if own.File == a.file && (s.Cursor.Before(own.Cursor) || a.isGuest && isRecent) {
+	isGuestAgain := a.isGuest && time.Since(own.SavedAt) < groups.QuietPeriod
+	if own.File == a.file && (s.Cursor.Before(own.Cursor) || isGuestAgain) {
 		return own, false
 	}
 	return s, a.isGuest
@@ -104,7 +104,8 @@ func (a *Alerter) load() {
 	if isBorrowed {
 		a.markSent(a.groups.All())
 	}
-	if s.File != a.file || isBorrowed || a.isGuest && s.Cursor.Before(a.from) {
+	skipsEarlierJobs := a.isGuest && (isBorrowed || s.Cursor.Before(a.from))
+	if s.File != a.file || skipsEarlierJobs {
 		s.Cursor = a.from
 	}
 	end := a.from // of what the state's writer can have read
