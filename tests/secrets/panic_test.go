@@ -27,6 +27,9 @@ const (
 // panicIfAsked panics in a task, under the Main of either package.
 func panicIfAsked() {
 	hide := func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == "stack" { // as a rule does that allows only known keys
+			return slog.Attr{}
+		}
 		if a.Value.Kind() == slog.KindString {
 			a.Value = slog.StringValue(strings.ReplaceAll(a.Value.String(), secret, "***"))
 		}
