@@ -112,8 +112,8 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 // The loop ends at the end of [Config.Dir], unless you set [Config.Follow]. Over NATS it keeps waiting, even after the
 // master has closed. To stop when a job ends, set Dir, Job and [Config.UntilEnd].
 //
-// If ctx ends before the end of Dir, the loop yields an error that matches ctx.Err(). With Follow and over NATS, the end of
-// ctx is the usual way to stop, and gives no error. Neither does Close.
+// If ctx ends before the end of Dir, or of the job with UntilEnd, the loop yields an error that matches ctx.Err(). If you set
+// Follow, and over NATS, the end of ctx is the usual way to stop, and gives no error. Neither does Close.
 //
 // If you leave the loop early, the next call resumes at the next record. Resuming can be slow, so prefer one long loop.
 //
