@@ -81,8 +81,8 @@ func TestEachIncidentAlerts(t *testing.T) {
 	p.failPayments(make([]time.Duration, 600)...)
 	p.await("surge at", 1, soon)
 	for i, replica := range p.containers("worker")[:2] {
-		docker(t, "rm", "--force", replica)
-		p.await("worker vanished", i+1, soon)
+		docker(t, "rm", "--force", replica) // another replica drains its buffer
+		p.await("worker died", i+1, soon)
 		p.do("stop", "nats")
 		p.await("records are not arriving", i+1, soon)
 		p.do("start", "nats")
@@ -90,16 +90,21 @@ func TestEachIncidentAlerts(t *testing.T) {
 	}
 	want := []string{
 		"payment failed", "surge at",
-		"worker vanished", "records are not arriving", "records can arrive again",
+		"worker died", "records are not arriving", "records can arrive again",
 		"another death", "records are not arriving", "records can arrive again",
 	}
+	p.checkAlerts(want, page)
 	if *surgeEnd || long.Wanted() {
 		p.await("surge over", 1, 20*time.Minute)
-		want = append(want, "surge over")
+		p.checkAlerts(append(want, "surge over"), page)
 	}
+}
 
+// checkAlerts compares the kinds of all lines, and checks that each leads to its group.
+func (p pager) checkAlerts(want []string, page string) {
+	t := p.t
 	var got []string
-	kind := regexp.MustCompile(`surge at|surge over|another death|worker vanished|payment failed|records (are not arriving|can arrive again)`)
+	kind := regexp.MustCompile(`surge at|surge over|another death|worker died|payment failed|records (are not arriving|can arrive again)`)
 	ofExample := regexp.MustCompile(`round does not converge|price is off the formula`)
 	group := regexp.MustCompile(`(?m)^.* \[group (\w+)\]$`)
 	seen := map[string]bool{}
