@@ -47,7 +47,7 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	case beginsCrash(line):
 		j.confirmLooseText()
 		return unrelated
-	case closesObject, !j.isTrace && j.tentativeCount == 0 && isAsyncioContext(line):
+	case closesObject, j.continuesAsyncioError(line):
 		return continuation
 	case k == unrelated && j.mayPrecedeGoFrame(line):
 		return tentative
@@ -70,13 +70,17 @@ func (j *joiner) advanceEntry(line []byte, k lineKind) lineKind {
 	return tentative
 }
 
-// isAsyncioContext recognizes the lines that asyncio logs between a message and its traceback, such as "future: <Task ...>".
-func isAsyncioContext(line []byte) bool {
+// continuesAsyncioError recognizes the lines that asyncio logs between a message and its traceback, such as "future: <Task ...>".
+// It also recognizes a future's exception, which has no traceback if it was never raised.
+func (j *joiner) continuesAsyncioError(line []byte) bool {
+	if j.isTrace || j.tentativeCount > 0 {
+		return false
+	}
 	switch key := nameBeforeColon(line); string(key) {
 	case "future", "task", "handle", "protocol", "transport", "socket", "asyncgen":
 		return hasPrefix(line[len(key):], ": <")
 	}
-	return false
+	return hasPrefix(j.prev, "future: <Future finished exception=") && isException(line)
 }
 
 // mayConfirm reports whether a later line could confirm this one as loose text. Unless the entry takes text, the line must be
@@ -164,12 +168,14 @@ func (j *joiner) confirmLooseText() {
 	if !mayBeText || !j.takesText() {
 		return
 	}
-	end, prev := 0, j.message
+	firstLine, _, _ := bytes.Cut(j.message, []byte("\n"))
+	isAnnounced := j.confirmedLen == 0 && hasSuffix(firstLine, ":")
+	end, afterLabel := 0, false
 	for line := range bytes.SplitSeq(waiting[1:], []byte("\n")) {
-		if standsAlone(line, prev) {
+		if standsAlone(line, isAnnounced || afterLabel) {
 			break
 		}
-		end, prev = end+1+len(line), line
+		end, afterLabel = end+1+len(line), hasLabel(line)
 		j.tentativeEnvelopes = j.tentativeEnvelopes[1:]
 		j.tentativeCount--
 	}
@@ -180,11 +186,17 @@ func (j *joiner) confirmLooseText() {
 
 // standsAlone reports whether a line that looks like an exception, and has got no frames, is a record of its own. It is then a log
 // line, or the "Error: ..." with which a program exits. A qualified name is neither: Java omits the frames of a frequent exception.
-func standsAlone(line, prev []byte) bool {
+// Nor does a program exit where its message is expected to go on.
+func standsAlone(line []byte, expectsText bool) bool {
 	if !isException(line) || isSpace(line[0]) {
 		return false
 	}
 	h, name := readHead(line), nameBeforeColon(line)
-	isExitReason := len(name) > 0 && bytes.IndexByte(name, '.') < 0 && !hasSuffix(prev, ":")
+	isExitReason := len(name) > 0 && bytes.IndexByte(name, '.') < 0 && !expectsText
 	return h.level != 0 && (h.hasTime || isExitReason)
+}
+
+// hasLabel recognizes a heading, and an item of a message such as "URL: /orders", whose next item may be "Error: timed out".
+func hasLabel(line []byte) bool {
+	return hasSuffix(line, ":") || bytes.Contains(line, []byte(": ")) && isLetter(line[0])
 }

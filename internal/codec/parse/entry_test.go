@@ -160,6 +160,7 @@ func TestEntryKeepsItsText(t *testing.T) {
 
 func TestExitReasonAfterAnErrorIsItsOwnRecord(t *testing.T) {
 	const reason = "Error: address already in use\n"
+	const future = "future: <Future finished exception=OSError('lost')>\nOSError: lost\n"
 	for _, c := range []struct{ name, text, want string }{
 		{"at the end", errorEntry + reason, "error error"},
 		{"before a restart", errorEntry + reason + infoEntry, "error error info"},
@@ -169,6 +170,15 @@ func TestExitReasonAfterAnErrorIsItsOwnRecord(t *testing.T) {
 		{"log line", errorEntry + strings.TrimSpace(warnEntry) + " (KeyError)\n" + infoEntry, "error warn info"},
 		{"Java without frames", errorEntry + "java.lang.NullPointerException: null\n" + infoEntry, "error+1 info"},
 		{"announced", strings.TrimSpace(errorEntry) + ":\nValueError: no card\n" + infoEntry, "error+1 info"},
+		{"announced list", strings.TrimSpace(errorEntry) + ":\nValueError: no card\nKeyError: 7\n" + infoEntry, "error+2 info"},
+		{"announced output", strings.TrimSpace(errorEntry) + ":\n\nTry --help.\n\n" + reason + infoEntry, "error+3 info"},
+		{"after an indented list", strings.TrimSpace(errorEntry) + ":\n  - tea\n  - cake\n" + reason, "error+2 error"},
+		{"item of a message", errorEntry + "URL: /orders\n" + reason + "Attempt: 3\n" + infoEntry, "error+3 info"},
+		{"after a print", errorEntry + "3 orders left\n" + reason, "error+1 error"},
+		{"asyncio's future", errorEntry + future + infoEntry, "error+2 info"},
+		{"asyncio's future after a banner", "hello\n" + errorEntry + future + infoEntry, "info error+2 info"},
+		{"after asyncio's future", errorEntry + future + reason, "error+2 error"},
+		{"after asyncio's task", errorEntry + "task: <Task pending>\n" + reason, "error+1 error"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkFileOutline(t, c.text, c.want) })
 	}
