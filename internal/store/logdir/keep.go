@@ -22,12 +22,12 @@ const maxKeepRotateSize = 100 << 20
 // Cover returns the options of one of n handlers that k bounds. It adds the rotation that o lacks.
 //
 // A file spans at most a twentieth of the age. The active files of n fixed paths take at most a quarter of the size; see
-// dueForKeep for those of templates.
+// dueForKeep for those of templates. Smaller files would cost CPU time twice: there are more passes, and each lists more files.
 func (k Keep) Cover(o FileOptions, n int) FileOptions {
 	o.inBudget = k.Size > 0
 	o.sizedByKeep = o.inBudget && o.RotateSize == 0 && o.RotateEvery == 0
 	if o.sizedByKeep {
-		o.RotateSize = min(k.Size/int64(max(16, 4*n)), maxKeepRotateSize)
+		o.RotateSize = min(k.Size/int64(max(10, 4*n)), maxKeepRotateSize)
 	}
 	if k.Age > 0 {
 		o.MaxAge = k.Age
@@ -42,9 +42,8 @@ func (d *Dir) cutToKeep(logs map[string]FileOptions, listing listCache) map[stri
 	if size == 0 {
 		return nil
 	}
-	// A commit cannot be smaller than one batch. If that takes more than is left above highWater, keep room for the next.
-	reserve := min(max(d.limits.lastCommit-size/25, 0), size/4)
-	l := sizeLimit{bytes: size - reserve, minLeft: size / 2}
+	l := sizeLimit{minLeft: size / 2}
+	var nextArchive int64
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		o := logs[name]
 		if !o.inBudget {
@@ -62,8 +61,13 @@ func (d *Dir) cutToKeep(logs map[string]FileOptions, listing listCache) map[stri
 				files[i].writtenAt = files[i+1].writtenAt // the numbers decide, or a changed clock would leave a hole
 			}
 		}
+		if o.sizedByKeep && d.willCompress(name, o) && len(files) > 1 {
+			nextArchive = max(nextArchive, min(files[len(files)-2].countedSize(), o.RotateSize)) // the newest may still be plain
+		}
 		l.files = append(l.files, files...)
 	}
+	// A large batch, or the unfinished archive of data that hardly shrinks, needs more room than is left above highWater.
+	l.bytes = size - min(max(d.limits.lastCommit+nextArchive-size/20, 0), size/4)
 	slices.SortStableFunc(l.files, func(a, b generation) int { return d.deletionOrder(a).Compare(d.deletionOrder(b)) })
 	c := l.cut()
 	d.limits.credit = min(max(l.highWater()-c.used, size/64), size/8)
