@@ -287,7 +287,11 @@ func (r mortalRoot) Open(name string, flag int) (filesystem.Handle, error) {
 	if err != nil {
 		return nil, err
 	}
-	return mortalHandle{h, r.model, filepath.Join(r.model.dirPath, name)}, nil
+	path := filepath.Join(r.model.dirPath, name)
+	if info, err := h.Stat(); err == nil && info.ModTime.Year() != r.model.now.Year() && flag&os.O_CREATE != 0 {
+		r.model.must(os.Chtimes(path, r.model.now, r.model.now)) // it is new
+	}
+	return mortalHandle{h, r.model, path}, nil
 }
 
 type mortalHandle struct {
