@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"reflect"
 	"slices"
 
@@ -114,13 +113,14 @@ func hookEntry(r record.Record) *logrus.Entry {
 
 func sortedAttrs(fields map[string]any) []slog.Attr {
 	attrs := make([]slog.Attr, 0, len(fields))
-	for _, key := range slices.Sorted(maps.Keys(fields)) {
-		object, _ := fields[key].(map[string]any)
+	for key, value := range fields {
+		object, _ := value.(map[string]any)
 		if len(object) > 0 && key != "" { // slog omits an empty group, and inlines one without a name
 			attrs = append(attrs, slog.GroupAttrs(key, sortedAttrs(object)...))
 		} else {
-			attrs = append(attrs, slog.Any(key, fields[key]))
+			attrs = append(attrs, slog.Any(key, value))
 		}
 	}
+	slices.SortFunc(attrs, func(a, b slog.Attr) int { return cmp.Compare(a.Key, b.Key) })
 	return attrs
 }
