@@ -1,6 +1,6 @@
 // Command bench runs logbraid beside the systems that it is measured against: the same records, on the
 // same machine, in turns, several times. It prints medians and ratios and writes docs/internals/performance.md's
-// table and picture. Run everything for five rounds, run a part, update that page, or take CPU profiles of master and workers:
+// tables. Run everything for five rounds, run a part, update that page, or take CPU profiles of master and workers:
 //
 //	cd tests/bench && go run .
 //	go run . -only logbraid,zerolog-append -measures none
@@ -74,7 +74,7 @@ func run() error {
 	load := Load{Workers: 4, Records: 1_000_000}
 	flag.IntVar(&load.Workers, "workers", load.Workers, "worker processes")
 	flag.IntVar(&load.Records, "records", load.Records, "records of each worker")
-	write := flag.String("write", "", "page to write the table into, with a picture beside it; empty: only print")
+	write := flag.String("write", "", "page to write the tables into; empty: only print")
 	scratch := flag.String("scratch", "", "where the logs are written; empty: the temporary directory")
 	profiles := flag.String("profile", "", "directory for a CPU profile of each process of ours, for go tool pprof; empty: none")
 	worker := flag.String("worker", "", "worker program, for a comparison of versions; empty: is built from ./worker")
@@ -155,11 +155,5 @@ func run() error {
 			}
 		}
 	}
-	if err := table.Markdown(os.Stdout); err != nil {
-		return err
-	}
-	if *write == "" || len(table.Rows) == 0 {
-		return nil
-	}
-	return table.WriteTo(filepath.Clean(*write))
+	return table.Markdown(os.Stdout)
 }

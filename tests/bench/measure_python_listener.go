@@ -42,7 +42,7 @@ func pythonListener(ctx context.Context, b *Bench) ([]Result, error) {
 	}
 	const peer = "QueueHandler and QueueListener"
 	return []Result{
-		compareRates("records/s of four processes, with `handlers=` and without `dir`", &rows[0], &rows[1], peer, 1),
-		compareCosts("CPU time of the job for each record", Pair{peer, rows[0].CPU, rows[1].CPU, "µs"}, 1),
+		compareRates("records/s of four processes, with `handlers=` and without `dir`", &rows[0], &rows[1], peer, 1).terminalOnly(),
+		compareCosts("four processes: CPU time of the job for each record", Pair{peer, rows[0].CPU, rows[1].CPU, "µs"}, 1),
 	}, nil
 }

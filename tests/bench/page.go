@@ -1,14 +1,12 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 )
 
-// The page has a section for the contestants and one for each measure that it shows, so that each can be renewed alone. It
+// The page has a section for each measure that it shows, so that each can be renewed alone. It
 // gets figures only: targets and comparisons with a release are for the terminal.
 
 // writeSection replaces a section of the page. A measure for which the page has none is left out.
@@ -24,13 +22,6 @@ func writeSection(path, name, text string) error {
 		return nil
 	}
 	return os.WriteFile(path, []byte(before+begin+"\n"+text+"\n"+end+after), 0o644)
-}
-
-// WriteTo puts the contestants into the page at path, and their picture beside it.
-func (t *Table) WriteTo(path string) error {
-	picture := strings.TrimSuffix(path, ".md") + ".svg"
-	text := fmt.Sprintf("![records per second](%s)\n\n%s", filepath.Base(picture), t.contestants())
-	return errors.Join(writeSection(path, "throughput", text), os.WriteFile(picture, []byte(t.svg()), 0o644))
 }
 
 func writeMeasure(path, name string, rounds int, results []Result) error {

@@ -97,34 +97,6 @@ func (t *Table) Markdown(w io.Writer) error {
 	return err
 }
 
-// svg draws a bar for each row.
-func (t *Table) svg() string {
-	const barHeight, gap, left, width = 22, 10, 230, 560
-	rows := slices.Clone(t.Rows)
-	slices.SortStableFunc(rows, func(a, b Row) int { return int(b.Rate - a.Rate) })
-	var top float64
-	for _, r := range rows {
-		top = max(top, r.Rate)
-	}
-	height := len(rows)*(barHeight+gap) + 2*gap
-	var b strings.Builder
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" font-family="sans-serif" font-size="13">`+"\n", left+width+110, height)
-	fmt.Fprintf(&b, `<rect width="100%%" height="100%%" fill="white"/>`+"\n")
-	for i, r := range rows {
-		y := gap + i*(barHeight+gap)
-		w := r.Rate / top * width
-		fill := "#9aa5b1"
-		if strings.HasPrefix(r.Name, reference) {
-			fill = "#2563eb"
-		}
-		fmt.Fprintf(&b, `<text x="%d" y="%d" text-anchor="end">%s</text>`+"\n", left-8, y+barHeight-6, r.Name)
-		fmt.Fprintf(&b, `<rect x="%d" y="%d" width="%.1f" height="%d" fill="%s"/>`+"\n", left, y, w, barHeight, fill)
-		fmt.Fprintf(&b, `<text x="%.1f" y="%d">%s/s</text>`+"\n", left+w+6, y+barHeight-6, thousands(r.Rate))
-	}
-	b.WriteString("</svg>\n")
-	return b.String()
-}
-
 func thousands(v float64) string {
 	if v >= 1e6 {
 		return fmt.Sprintf("%.2f M", v/1e6)
