@@ -34,7 +34,10 @@ func (rc *resolvedConfig) resolveKeep(l *problem.List) {
 	for _, h := range covered {
 		o := h.FileOptions
 		if h.Overridable && rc.keep.Size > 0 {
-			o.RotateSize, o.MaxTotalSize = 0, 0
+			o.MaxTotalSize = 0
+			if o.RotateEvery == 0 { // or Cover would choose no size in its place
+				o.RotateSize = 0
+			}
 		}
 		if !h.Uncompressed {
 			o.Compression = cmp.Or(o.Compression, layout.Zstd)

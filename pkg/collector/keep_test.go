@@ -37,6 +37,7 @@ func TestKeepCompletesTheHandlersThatItCovers(t *testing.T) {
 		{"", "", options{}, false},
 		{"", shipped, options{RotateSize: 100 << 20, MaxTotalSize: 4 << 30, Compression: zstd}, true},
 		{"100MiB", shipped, options{RotateSize: 10 << 20, Compression: zstd}, true},
+		{"1GiB", shipped + "&every=24h", options{RotateSize: 100 << 20, RotateEvery: day, Compression: zstd}, true},
 		{"30d", shipped, options{RotateSize: 100 << 20, MaxTotalSize: 4 << 30, RotateEvery: day, MaxAge: 30 * day, Compression: zstd}, true},
 		{"20h 10GiB", "", options{RotateSize: 100 << 20, RotateEvery: time.Hour, MaxAge: 20 * time.Hour, Compression: zstd}, true},
 		{"30d 1GiB", "every=7d&compress=gzip", options{RotateEvery: 7 * day, MaxAge: 30 * day, Compression: layout.Gzip}, true},
