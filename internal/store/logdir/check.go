@@ -23,7 +23,7 @@ func (d *Dir) Maintain() error {
 func (d *Dir) MaintainAll() error {
 	d.lastSweep = time.Time{}
 	d.limits.closing = true
-	defer func() { d.limits.closing = false }()
+	defer func() { d.limits.closing, d.limits.tooSlow = false, false }()
 	if err := d.Maintain(); err != nil {
 		return err
 	}

@@ -62,7 +62,7 @@ func (d *Dir) ownLimit(name string, active int64, files []generation, o FileOpti
 	// Jobs that are all short never finish a large file, so only the newest one may stay uncounted.
 	foundLarge := false
 	for i, g := range slices.Backward(files) {
-		if g.awaitsCompression && g.size > maxAwaitedSize {
+		if g.awaitsCompression && d.limits.isTooLarge(g) {
 			files[i].awaitsCompression = !foundLarge
 			foundLarge = true
 		}
@@ -84,12 +84,16 @@ const (
 type limitState struct {
 	openedAt   time.Time
 	closing    bool  // the next pass may be the last
+	tooSlow    bool  // and no compression has ended in time for it
 	credit     int64 // how many bytes may be committed before Keep.Size needs another pass
 	lastCommit int64 // what the last commit took of that
 	recount    bool  // a limit is exceeded, and its files will shrink
 	behind     bool  // and the writer should wait for that
 	reported   bool  // a file was reported as SizeExceeded
 }
+
+// isTooLarge reports whether a job would end before a file is compressed, although it waits.
+func (s *limitState) isTooLarge(g generation) bool { return g.size > maxAwaitedSize || s.tooSlow }
 
 // noteCut records what a cut has left to do, and reports a file that keeps the log above its limit.
 func (d *Dir) noteCut(c sizeCut, listing listCache) {
@@ -102,7 +106,7 @@ func (d *Dir) noteCut(c sizeCut, listing listCache) {
 		s.recount = s.recount || g.awaitsCompression
 		switch {
 		case !g.awaitsCompression:
-		case g.size > maxAwaitedSize && s.closing:
+		case s.isTooLarge(g) && s.closing:
 			c.spared = g.path
 		case g.size <= maxAwaitedSize && (s.closing || g.writtenAt.After(s.openedAt)): // an old backlog must not stall every commit
 			awaited += g.size
@@ -129,17 +133,24 @@ func (d *Dir) enforceSizeLimits() error {
 		return nil
 	}
 	timeout := time.After(maxCompressionWait)
+	progressed := false
 	for d.limits.behind {
 		d.limits.behind = false
 		select {
 		case <-timeout:
+		case <-d.opts.Abort:
 		case <-d.housekeeper.progress:
+			progressed = true
 			if err := d.sweepRetention(); err != nil {
 				return err
 			}
 		}
 	}
-	return nil
+	if progressed || !d.limits.closing {
+		return nil
+	}
+	d.limits.tooSlow = true // the next job would fare no better, and the files would pile up
+	return d.sweepRetention()
 }
 
 // recountDue reports whether a file that a size limit waits for may have been compressed.

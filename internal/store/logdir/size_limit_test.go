@@ -101,6 +101,19 @@ func TestFilesThatCannotBeCompressedCount(t *testing.T) {
 	s.expectEvents(HousekeepingFailed)
 }
 
+func TestFilesDoNotPileUpIfNoJobFinishesACompression(t *testing.T) {
+	aborted := make(chan struct{})
+	close(aborted)
+	s := newFixture(t, Options{Sync: SyncNever, Abort: aborted})
+	s.housekeeper.stop() // it still deletes
+	for range 8 {
+		s.add("a.log", FileOptions{RotateSize: 1000, MaxTotalSize: 3000, Compression: layout.Zstd}, randomLines(10))
+	}
+	s.must(errors.Join(s.Audit(), s.MaintainAll()))
+	s.expectNames("a.log", "a.log.000005", "a.log.000006", "a.log.000007")
+	s.expectEvents(SizeExceeded)
+}
+
 func TestKeepDeletesTheMainLogLast(t *testing.T) {
 	keep := Keep{Size: 50_000}
 	for name, text := range map[string]FileOptions{"rotated by keep": {}, "rotated by its handler": {RotateSize: 1 << 20}} {
