@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
@@ -46,11 +47,17 @@ func (rc *resolvedConfig) resolveKeep(l *problem.List) {
 	}
 }
 
+// ambiguousLimit matches 500m, which is minutes here but megabytes to Docker, and 6M, which is megabytes here but months to systemd.
+var ambiguousLimit = lazyregexp.New(`^(\d{3,}m|([1-9]|1[0-2])M)$`)
+
 // parseKeep is stricter than the parser of the stream's limits, because a misread value would delete the only copy of a record.
 func parseKeep(text string) (_ logdir.Keep, reason string) {
 	for word := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
 		if _, err := strconv.ParseFloat(word, 64); err == nil {
 			return logdir.Keep{}, word + " needs a unit, with no space before it"
+		}
+		if ambiguousLimit.MatchString(word) {
+			return logdir.Keep{}, word + " could be a size or an age: write MiB for a size, and d or h for an age"
 		}
 	}
 	limits, err := source.ParseRetention(text)

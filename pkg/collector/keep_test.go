@@ -14,6 +14,7 @@ func TestKeepIsRefusedUnlessItCanWork(t *testing.T) {
 	for keep, want := range map[string]string{
 		"30": "needs a unit", "0": "needs a unit", "10 GiB": "needs a unit", "30d,5000000": "needs a unit",
 		"100KiB": "at least 1MiB", "10ms": "at least 1s", "30d 7d": "one of each", "forever": "one of each", "-1h": "one of each",
+		"500m": "a size or an age", "30d 500m": "a size or an age", "6M": "a size or an age",
 	} {
 		err := Config{Dir: t.TempDir(), Keep: keep}.Validate()
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "LOGBRAID_KEEP") {
