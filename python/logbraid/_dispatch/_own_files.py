@@ -1,4 +1,4 @@
-"""Refuses a handler of the program that writes one of the log's files.
+"""Refuses or silences a handler of the program that writes one of the log's files.
 
 The file would get each record twice, and the handler's rotation would take it away from the log.
 """
@@ -11,8 +11,9 @@ import os
 import re
 from typing import Iterable
 
-from .._runtime import _processes
-from .._transport import _console, _relay
+from .._transport import _console, _notice, _pipe, _relay
+
+_NOTHING = logging.Filter("\0")  # no logger has this name
 
 
 def target_of(handler: logging.Handler) -> logging.Handler:
@@ -33,16 +34,32 @@ def file_of(handler: logging.Handler) -> str:
     return name if opens_later or os.path.isfile(name) else ""
 
 
-def check(handlers: Iterable[logging.Handler], directory: str | None, urls: tuple[str, ...]) -> None:
-    """Raise ValueError for a clash, except in a child: a pool would restart it forever."""
-    if _processes.is_child() or _processes.is_starting():
-        return
+def check(handlers: Iterable[logging.Handler], directory: str | None, urls: tuple[str, ...], may_raise: bool) -> None:
+    """Raise ValueError for a clash in directory, if may_raise is set. A pool would restart a child that raises.
+
+    Any other clash must not end the program, which is running already, or works without its wrapper. A handler of the
+    root logger is then silenced, because the log writes its records to that file. It stays, so that its masks count.
+    """
     for each in handlers:
         name = file_of(each)
-        if name and os.path.realpath(name) in [os.path.realpath(path) for path in _files_of_log(directory, urls)]:
-            option = "the wrapper's --handler" if _relay.WRAPPER else "setup_logging's handlers="
-            raise ValueError(f"both logbraid and a {type(each).__name__} would write {name}. Give that handler another"
-                             f" file, or choose the log's files with {option}, such as json://app.jsonl alone")
+        path = name and os.path.realpath(name)
+        if not (path and path in [os.path.realpath(file) for file in _files_of_log(directory, urls)]):
+            continue
+        option = "the wrapper's --handler" if _relay.WRAPPER else "setup_logging's handlers="
+        text = (f"both logbraid and a {type(each).__name__} would write {name}. Give that handler another file, or"
+                f" choose the log's files with {option}, such as json://app.jsonl alone")
+        if may_raise and directory and os.path.dirname(path) == os.path.realpath(directory):
+            raise ValueError(text)
+        if each in logging.root.handlers:
+            each.addFilter(_NOTHING)
+            text += ". Until then the handler gets no records"
+        _notice.once(text)
+
+
+def check_root(handlers: list[logging.Handler]) -> None:
+    """Check handlers of the root logger against the log that is open."""
+    job = _pipe.job
+    check(handlers, job.dir if job else None, job.urls if job else (), may_raise=False)
 
 
 def _files_of_log(directory: str | None, urls: tuple[str, ...]) -> list[str]:

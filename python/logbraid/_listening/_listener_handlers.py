@@ -37,7 +37,7 @@ def filters(handlers: list[logging.Handler]) -> list[_masks.Filter]:
     """
     if not (_listener.active or _masks.of_listener or _masks.stopped):
         return []
-    handlers = with_queued(handlers) if _inherited else handlers
+    handlers = _with_queued(handlers) if _inherited else handlers
     current = list(_masks.of_handlers([*_listener.handlers(), *filter(has, handlers)]))
     if _masks.of_listener:
         current += _filters.missing(_masks.of_listener, current)
@@ -47,13 +47,12 @@ def filters(handlers: list[logging.Handler]) -> list[_masks.Filter]:
 def keys() -> list[str]:
     """Describe those that a logger leads to, unless a child could not tell them from another handler."""
     configured = [each for logger in _masks.loggers() for each in logger.handlers] if _listener.active else []
-    configured = with_queued(configured)
+    configured = _with_queued(configured)
     passed = {_key(each) for each in configured if has(each)}
     return sorted(passed.union(_inherited) - {_key(each) for each in configured if not has(each)})
 
 
-def with_queued(handlers: list[logging.Handler]) -> list[logging.Handler]:
-    """Return handlers, and those of the QueueListeners that they feed."""
+def _with_queued(handlers: list[logging.Handler]) -> list[logging.Handler]:
     listeners = [listener for each in handlers for listener in _queues.behind(each)]
     return handlers + [each for listener in listeners for each in listener.handlers]
 

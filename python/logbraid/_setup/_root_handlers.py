@@ -4,9 +4,8 @@ from __future__ import annotations
 import logging
 from typing import Iterable
 
-from .._dispatch import _handler, _own_files
-from .._listening import _listener_handlers
-from .._masking import _masks, _queues
+from .._dispatch import _floors, _handler, _own_files
+from .._masking import _masks
 from .._transport import _console
 
 spared: list[logging.Handler] = []  # those that replace has left there; configure_worker removes them
@@ -36,15 +35,22 @@ def remove(handlers: Iterable[logging.Handler]) -> None:
             _masks.keep_detached(logging.root, each)
 
 
-def need_level(handlers: list[logging.Handler]) -> bool:
-    """Report whether INFO as the root logger's level would harm one of its handlers.
+def is_pytests(handler: logging.Handler) -> bool:
+    """Report whether a handler is one of pytest's, which are to capture what the program logs."""
+    return type(handler).__module__.startswith("_pytest.")
 
-    It would take debug records from any handler. A file can bear more records, but another handler may page somebody.
-    """
-    level = logging.root.level
-    affected = [each for each in handlers if each.level < max(level, logging.INFO)]
-    ends = [each for each in _listener_handlers.with_queued(affected)
-            if not (_queues.behind(each) or isinstance(each, (logging.NullHandler, _handler.Handler)))]
-    if level <= logging.INFO:
-        return level < logging.INFO and bool(ends)
-    return any(not (_own_files.file_of(each) or _console.is_console(each)) for each in ends)
+
+def set_default_level(staying: list[logging.Handler]) -> None:
+    """Give the log the calls from INFO up, and the handlers that stay those that they get now; see _floors.py."""
+    level, info = logging.root.level, logging.INFO
+    if staying and isinstance(level, _floors._Default):
+        return
+    affected = [each for each in staying if each.level < max(level, info)
+                and not isinstance(each, (logging.NullHandler, _handler.Handler))]
+    if level > info:
+        affected = [each for each in affected if not is_pytests(each)]
+        for each in affected:
+            each.addFilter(_floors.Floor(level, of_log=False))
+    elif affected and level < info and all(each.level >= info for each in others() if each not in staying):
+        _handler.handler.addFilter(_floors.Floor(info, of_log=True))  # no console that it replaces has shown more
+    logging.root.setLevel(_floors._Default(min(level, info)) if affected else info)

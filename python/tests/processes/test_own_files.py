@@ -2,11 +2,12 @@
 import logging
 import logging.handlers
 import os
+from pathlib import Path
 
 import pytest
 
 import logbraid
-from logbraid._transport import _pipe
+from logbraid._transport import _pipe, _relay
 
 
 @pytest.fixture(autouse=True)
@@ -59,8 +60,26 @@ def test_file_behind_a_queue_is_refused():
         logbraid.setup_logging(dir="logs")
 
 
-def test_later_root_handler_is_refused():
+def test_later_root_handler_is_silenced_and_still_masks(logged, capfd):
     logbraid.setup_logging(dir="logs")
-    with pytest.raises(ValueError, match="app.log"):
-        logging.basicConfig(filename="logs/app.log")
-    assert [type(each) for each in logging.root.handlers] == [logbraid.Handler]
+    own = logging.FileHandler("logs/app.log")
+    logging.root.addHandler(own)
+    own.addFilter(lambda record: setattr(record, "msg", record.msg.replace("secret", "***")) or True)
+    logging.info("row secret")
+    assert [each["msg"] for each in logged] == ["row ***"]
+    assert os.path.getsize("logs/app.log") == 0
+    assert "both logbraid and a FileHandler would write" in capfd.readouterr().err
+
+
+@pytest.mark.parametrize("directory", [None, "other"])
+@pytest.mark.parametrize("logger, written", [("", ""), ("orders", "row\n")])
+def test_file_of_a_wrapper_does_not_end_the_program(monkeypatch, capfd, directory, logger, written):
+    os.mkdir("logs/state")
+    Path("logs/state/outputs.json").write_text('{"outputs": [{"path": "app.log"}]}')
+    monkeypatch.setenv("LOGBRAID_NATS_URL_FILE", "logs/state/url")
+    monkeypatch.setattr(_relay, "WRAPPER", "wrapper")
+    logging.getLogger(logger).addHandler(logging.FileHandler("logs/app.log"))
+    logbraid.setup_logging("INFO", dir=directory)
+    logging.getLogger("orders").info("row")
+    assert Path("logs/app.log").read_text() == written
+    assert "the wrapper's --handler" in capfd.readouterr().err

@@ -2,6 +2,7 @@
 import logging
 import logging.handlers
 import multiprocessing
+import os
 import queue
 import sys
 from pathlib import Path
@@ -86,21 +87,62 @@ def test_console_behind_a_queue_shows_each_record_once(capfd, make_queue):
     assert [line.split()[-1] for line in capfd.readouterr().err.splitlines()] == ["child", "main", "late"]
 
 
-@pytest.mark.parametrize("kind, own_level, before, after", [
-    ("pager", "NOTSET", "WARNING", "WARNING"),
-    ("pager", "INFO", "ERROR", "ERROR"),
-    ("pager", "ERROR", "WARNING", "INFO"),
-    ("pager", "ERROR", "DEBUG", "INFO"),
-    ("file", "NOTSET", "DEBUG", "DEBUG"),
-    ("file", "NOTSET", "WARNING", "INFO"),
-    ("null", "NOTSET", "WARNING", "INFO"),
-    ("null", "NOTSET", "DEBUG", "INFO"),
-    ("console", "NOTSET", "DEBUG", "INFO"),
+LEVELS = """
+    import logging, multiprocessing, sys, logbraid
+    own, console = logging.FileHandler("own.log"), logging.StreamHandler()
+    console.setLevel(sys.argv[3])
+    logging.basicConfig(level=sys.argv[2], format="%(message)s", handlers=[own, console])
+    logging.getLogger("verbose").setLevel("DEBUG")
+
+    def work():
+        logging.getLogger("plain").debug("debug")
+        logging.getLogger("plain").info("info")
+        logging.getLogger("verbose.part").debug("verbose")
+        logging.warning("warning")
+
+    if __name__ == "__main__":
+        logbraid.setup_logging()
+        logbraid.setup_logging()
+        work()
+        child = multiprocessing.get_context(sys.argv[1]).Process(target=work)
+        child.start()
+        child.join()
+"""
+
+
+@pytest.mark.parametrize("method", METHODS)
+@pytest.mark.parametrize("root, console, written, shown", [
+    ("WARNING", "NOTSET", "verbose warning", "info verbose warning"),
+    ("ERROR", "NOTSET", "verbose", "info verbose warning"),
+    ("DEBUG", "INFO", "debug info verbose warning", "info verbose warning"),
+    ("DEBUG", "NOTSET", "debug info verbose warning", "debug info verbose warning"),
 ])
-def test_default_level_neither_floods_a_pager_nor_starves_a_file(kind, own_level, before, after):
-    handler = {"pager": logging.Handler(), "file": logging.FileHandler("own.log"), "null": logging.NullHandler(),
-               "console": logging.StreamHandler()}[kind]
-    handler.setLevel(own_level)
-    logging.basicConfig(level=before, handlers=[handler])
+def test_default_level_changes_nothing_for_a_handler_that_stays(script, method, root, console, written, shown):
+    done = script(LEVELS, method, root, console)
+    assert Path("own.log").read_text().split() == written.split() * 2
+    assert [line.split()[-1] for line in done.stderr.splitlines()] == shown.split() * 2
+
+
+@pytest.mark.parametrize("set_level", [logging.root.setLevel, logbraid.setup_logging])
+def test_later_level_of_the_program_holds_for_its_handler(records, set_level):
     logbraid.setup_logging()
-    assert logging.getLevelName(logging.root.level) == after
+    logging.info("before")
+    set_level("INFO")
+    logging.info("after")
+    assert [each.msg for each in records] == ["after"]
+
+
+def test_received_record_needs_no_level(records):
+    logbraid.setup_logging()
+    logging.root.handle(logging.makeLogRecord({"msg": "row", "levelno": logging.INFO, "process": os.getppid()}))
+    assert [each.msg for each in records] == ["row"]
+
+
+def test_info_is_shown_although_the_console_behind_a_queue_does_not_get_it(capfd):
+    listener = logging.handlers.QueueListener(queue.Queue(), logging.StreamHandler(sys.__stderr__))
+    logging.root.addHandler(logging.handlers.QueueHandler(listener.queue))
+    listener.start()
+    logbraid.setup_logging()
+    logging.info("row")
+    listener.stop()
+    assert capfd.readouterr().err.endswith(" INFO root: row\n")
