@@ -52,6 +52,7 @@ func commonEffects(servers, collectors string) []effect {
 		{"NATS_PORT=14222", strings.Fields(servers)[0], service.publishedPort, "14222"},
 		{"LOGBRAID_DELIVERY=direct", collectors, setting("LOGBRAID_DELIVERY"), "direct"},
 		{"STREAM_KEEP=2h", collectors, setting("LOGBRAID_STREAM_KEEP"), "2h"},
+		{"KEEP=30d", collectors, setting("LOGBRAID_KEEP"), "30d"},
 		{"ALERT=http://127.0.0.1/hook", collectors, setting("LOGBRAID_ALERT"), "xxxxx"}, // masked
 		{"ALERT_LEVEL=error", collectors, setting("LOGBRAID_ALERT_LEVEL"), "error"},
 		{"PAGE_URL=https://logs.test/", collectors, setting("LOGBRAID_PAGE_URL"), "https://logs.test/"},
