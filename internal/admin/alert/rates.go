@@ -28,7 +28,7 @@ const (
 	keptMinutes         = peakLag + oneHour
 	keptDays            = 7 // before the current one
 
-	// routineSurges is how many surges in a day make them the group's usual pattern, as when a frequent job has a new burst.
+	// routineSurges is how many surges in as many days make them the group's usual pattern, as when a job has a burst in each run.
 	routineSurges = 3
 	// routineHours is in how many hours of a week a group must occur before its silences count as part of its pattern.
 	routineHours = 24
@@ -100,10 +100,20 @@ func (r *rates) add(m minute, now time.Time) {
 		r.Surge.Peak = max(r.Surge.Peak, five)
 		r.Surge.BusyAt = now
 		r.SkipUntil = max(r.SkipUntil, m)
-		if d := r.dayOf(m); d.Surges >= routineSurges {
+		if d := r.dayOf(m); r.surgesAfter(m-routineSurges*oneDay) >= routineSurges {
 			d.Five = max(d.Five, five)
 		}
 	}
+}
+
+// surgesAfter counts the surges of the days that start after m.
+func (r *rates) surgesAfter(m minute) (n int) {
+	for _, d := range r.Days {
+		if d.Start > m {
+			n += d.Surges
+		}
+	}
+	return n
 }
 
 // advance makes m the newest minute. The minutes that thereby become peakLag old go into the peaks.

@@ -253,6 +253,22 @@ var situations = map[string]func(*scene){
 		}
 		s.wantAlerts(slices.Repeat([]string{"surge at", "surge over"}, routineSurges)...)
 	},
+	"a known warning has a burst each night": func(s *scene) {
+		for night := range 14 {
+			start := time.Duration(14-night) * day
+			for s.recordAge = start; s.recordAge > start-day; s.recordAge -= 30 * time.Minute {
+				s.fail(1)
+				if s.recordAge == start-day/2 {
+					s.fail(100)
+				}
+			}
+			if night < routineSurges {
+				s.wantAfter(20*time.Minute, "surge at", "surge over")
+			} else {
+				s.wantAfter(2 * time.Minute)
+			}
+		}
+	},
 	"a backlog": func(s *scene) {
 		s.becomeKnown()
 		time.Sleep(50 * time.Minute)
