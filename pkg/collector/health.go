@@ -107,7 +107,7 @@ type health struct {
 	pendingMessages         int // messages in the group that is being written, or that waits for a retry
 	pendingNonRedeliverable int // how many of the pending messages will not be resent
 
-	lastCheck     time.Time // the time of the writer's last periodic check
+	lastCheck     time.Time // when the writer last began a commit or a periodic check
 	failures      uint64    // all failures since the start
 	lastRejection rejectedRun
 }
@@ -129,6 +129,7 @@ type rejectedRun struct {
 func (h *health) beginCommit(messages []source.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.lastCheck = time.Now() // on a slow disk, several commits may come between two periodic checks
 	h.pendingMessages, h.pendingNonRedeliverable = len(messages), source.CountNonRedeliverable(messages)
 }
 

@@ -102,6 +102,22 @@ func TestOnlyLongOutagesAreKeptForAlerts(t *testing.T) {
 	})
 }
 
+func TestSlowCommitsInARowAreNoHang(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var h health
+		h.markChecked()
+		for range 3 {
+			h.beginCommit(nil)
+			time.Sleep(hangAfter - time.Second)
+		}
+		var s Stats
+		h.fillStats(&s)
+		if took := time.Since(s.Turned); took > hangAfter {
+			t.Errorf("the writer seems to have hung for %s", took)
+		}
+	})
+}
+
 // The state directory may be on the volume that hangs, so the collector must not need to write there.
 func TestHungWriterIsAnOutage(t *testing.T) {
 	long.Costly(t)

@@ -17,7 +17,7 @@ type Stats struct {
 	Run       string    `json:"run"` // the run of the collector's own records
 	Connected bool      `json:"connected"`
 	Stalled   string    `json:"stalled,omitempty"` // why commits fail or hang; "" if they do not
-	Turned    time.Time `json:"turned"`            // the writer's last periodic check: at least once a second, unless it hangs
+	Turned    time.Time `json:"turned"`            // the writer's last commit or periodic check: at least once a second, unless it hangs
 
 	// ConnectionClosed is why the connection to NATS has ended for good, as after a message above a lowered max_payload. The
 	// collector must then be restarted. It is "" during an outage, and after Close.
