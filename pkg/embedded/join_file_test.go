@@ -3,6 +3,7 @@ package embedded
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -126,7 +128,9 @@ func TestReplacedTokenTakesOnlyTheWorkersOwnBuffer(t *testing.T) {
 // A stored buffer may have no key, and lie in a directory that is named after the master's address.
 func TestBufferOfEarlierReleaseGoesToItsAddress(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	nobody := natsconn.Config{URLFile: filepath.Join(t.TempDir(), "url")} // without that file, the buffer names no server
+	nobody := natsconn.Config{URLFile: filepath.Join(t.TempDir(), "url")}
+	testutil.WriteFile(t, nobody.URLFile, fmt.Sprint("nats://127.0.0.1:", freeport.Get(t)))
+	testutil.WriteFile(t, nobody.URLFile+".lock", "") // as a master has, so that the buffer names no server
 	cfg := testConfig(t.TempDir())
 	_, token := startListening(t, cfg)
 	for _, address := range []string{"elsewhere:4222", token.Addresses[0]} { // the older would be delivered first

@@ -81,6 +81,8 @@ type world struct {
 
 	workers []*harness.Worker
 	prefix  string
+
+	needsDrain bool // a buffer may have a former prefix, so that no worker adopts it
 }
 
 // A change is applied while no collector runs. Only the first four also apply to masters, whose .logbraid holds more than
@@ -128,6 +130,7 @@ var changes = []change{
 	}},
 	{"prefix", func(w *world) error { // running workers would publish under a prefix that has no collector
 		w.prefix = pick(w, "logs", "test.logs", "logs.test")
+		w.needsDrain = true
 		for _, one := range w.workers {
 			one.Kill()
 		}
@@ -239,6 +242,11 @@ func (w *world) stop() {
 // awaitBuffers waits until at most the given number of buffers remain. Any more belong to killed workers.
 func (w *world) awaitBuffers(limit int) {
 	w.t.Helper()
+	if w.needsDrain {
+		drain := []string{harness.Program(w.t, "collector"), "drain", "--nats-url", w.server.URL, "--prefix", w.prefix, w.buffers}
+		harness.Start(w.t, harness.Command{Name: "drain", Args: drain}).WaitOK()
+		w.needsDrain = false
+	}
 	harness.Until(w.t, "the buffers of killed workers to be delivered", func() bool {
 		left, err := filepath.Glob(filepath.Join(w.buffers, "*.ring"))
 		return err == nil && len(left) <= limit
