@@ -28,6 +28,7 @@ mark_apps='/^WORKER = /,/^}/{
 	:allow
 	s/^\([^#]*allow: \[[^]]*"logs\.\(\*\.\)\{0,1\}\)\*\.\*"/\1@APP@.*"/
 	t allow
+	s/\(@APP@\.\*"\), "logs\.\*"/\1/
 	/^[^#]*publish: \[/{
 		:read_list
 		/publish: \[[^]]*]/!{
@@ -59,7 +60,7 @@ if [ -n "$subjects" ]; then
 	edits="${edits:+$edits;}$mark_apps;s/\"\(logs\.[*.]*\)@APP@\.\*\"/$subjects/g"
 	case $(sed "$mark_apps" ./*.conf) in
 	*@APP@*) ;;
-	*) echo 'logbraid: APPS has no effect: no role WORKER has allow: ["logs.*.*"]' >&2 ;;
+	*) echo 'logbraid: APPS has no effect: no role WORKER has "logs.*.*" in its allow list' >&2 ;;
 	esac
 fi
 if [ -n "${REMOTE_LISTEN:-}" ]; then

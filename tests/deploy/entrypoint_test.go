@@ -170,7 +170,7 @@ func TestAppsInAnEditedRole(t *testing.T) {
 		"added":        {"a,b", `["logs.web.*", "logs.trials.*"]`, `["logs.web.*", "logs.a.*", "logs.b.*"]`},
 		"partitions":   {"etl", `["logs.*.trials.*", "logs.trials.*"]`, `["logs.*.etl.*", "logs.etl.*"]`},
 		"line breaks":  {"etl", "[\n\"audit\"\n\"logs.trials.*\"\n]", "[\n\"audit\"\n\"logs.etl.*\"\n]"},
-		"any app":      {"a,b", `{ allow: ["logs.*.*"], deny: ["logs.*.*"] }`, `{ allow: ["logs.a.*", "logs.b.*"], deny: ["logs.*.*"] }`},
+		"any app":      {"a,b", `{ allow: ["logs.*.*", "logs.*"], deny: ["logs.*.*"] }`, `{ allow: ["logs.a.*", "logs.b.*"], deny: ["logs.*.*"] }`},
 		"other apps":   {"etl", `["logs.etl.*", "logs.billing.*"]`, ""},
 		"denied":       {"*", `{ allow: "logs.>", deny: "logs.audit.*" }`, ""},
 		"denied list":  {"*", `{ allow: ["logs.>"], deny: ["logs.trials.*"] }`, ""},

@@ -336,7 +336,7 @@ func TestWorkerRolesBehindLeafNode(t *testing.T) {
 				t.Errorf("%s, %s: %d records were acknowledged, want 100", config, name, r.Acked)
 			}
 			nc := leaf.Connect()
-			testutil.Must(t, nc.Publish("logs.billing.w1", []byte("forbidden")))
+			testutil.Must(t, nc.Publish(map[string]string{"etl": "logs.billing.w1", "trials": "logs.logbraid.w1"}[app], []byte("forbidden")))
 			testutil.Must(t, nc.Publish("logs."+app+".w1", []byte("the last of "+app)))
 			harness.Until(t, "the leaf node's last record", func() bool { return s.count("the last of "+app) == 1 })
 		}
