@@ -203,12 +203,12 @@ func (w *world) verdictOf(members ...*member) verdict.Verdict {
 		}
 	}
 	v := w.agreedVerdict(dirs...)
-	if slices.ContainsFunc(members, func(m *member) bool { return m.frozen() != nil }) {
-		v = v.Without(verdict.Unproven) // that member's outage, which is no finding of the stats
-	}
 	same := func(a, b verdict.Finding) bool { return a.Cause == b.Cause && a.Count == b.Count }
 	if stats := status.Merge(reports).Verdict; len(reports) == len(members) && !slices.EqualFunc(stats.Findings, v.Findings, same) {
 		w.Fatalf("verify: %s\nstats: %s", v, stats)
+	}
+	if slices.ContainsFunc(members, func(m *member) bool { return m.frozen() != nil }) {
+		return v.Without(verdict.Unproven) // that member's outage
 	}
 	return v
 }
