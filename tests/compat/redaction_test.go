@@ -102,6 +102,10 @@ func (c redactedCall) correction(release, before, after string) string {
 	lost := func(text string) bool { return strings.Contains(before, text) && !strings.Contains(after, text) }
 	spoilsPattern := strings.Contains(c.input, "password=Bearer")
 	switch {
+	case release == "0.19.0" && strings.HasSuffix(c.input, `=Stringer"`) && !strings.Contains(after, "SECRET"):
+		return "a credential in a struct with a String method is hidden, also from a rule that hashes it"
+	case release == "0.19.0" && strings.HasSuffix(c.input, `=raw JSON"`) && c.way == "logrus":
+		return "raw JSON keeps its keys with logrus"
 	case release == "0.12.0" && spoilsPattern && showsNoNewWord(before, after):
 		return "only what both orders show is logged, and a marker may become (redacted)"
 	case release != "0.11.0":
