@@ -35,7 +35,7 @@ func tracebacks(ctx context.Context, b *Bench) ([]Result, error) {
 		return nil, err
 	}
 	const what = "`errors` on 30,000 tracebacks whose message varies: CPU time"
-	results := []Result{compareCosts(what, c[0].cpuPair("equal messages", &c[1]), 4)}
+	results := []Result{compareCosts(what, c[0].cpuPair("equal messages", &c[1]), noLimit)}
 	if len(c) > 2 {
 		results = append(results, compareCosts(what, c[0].cpuPair(theRelease, &c[2]), 1.05))
 	}

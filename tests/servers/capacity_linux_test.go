@@ -20,7 +20,7 @@ import (
 )
 
 // TestCapacity measures the costs behind the model in docs/internals/performance.md#capacity-model. It asserts only that every record arrives.
-// Run it with TEST_LONG=1 and -v. The model uses these costs, in CPU seconds per million records of about 240 bytes, for three NATS
+// Run it with TEST_LONG=1 and -v. It has measured these costs, in CPU seconds per million records of about 240 bytes, for three NATS
 // servers + collector. They are from nats-server 2.15.3 on loopback; other hardware has not been measured.
 //
 //	records per message   direct       stream       stream, 3 replicas
