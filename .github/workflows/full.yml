@@ -17,7 +17,7 @@ jobs:
       image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # tests/compat reads the releases
           persist-credentials: false
@@ -28,11 +28,11 @@ jobs:
     runs-on: ubuntu-latest # not in a container, since the tests share their mounts and loopback ports with Docker
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the upgrade test reads a release
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: 1.27.x
           cache: false
@@ -45,7 +45,7 @@ jobs:
     container:
       image: golang:1.27-bookworm
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -20,11 +20,11 @@ jobs:
     outputs:
       go: ${{ steps.go.outputs.go-version }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the version comes from the tags
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         id: go
         with:
           go-version: 1.27.x
@@ -53,13 +53,13 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          python-version: '3.14'
-      - uses: actions/setup-go@v6
+          python-version: '3.15'
+      - uses: actions/setup-go@v7
         if: matrix.from == '--no-binary'
         with:
           go-version: 1.27.x
@@ -81,11 +81,11 @@ jobs:
       contents: write
       packages: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: ${{ needs.build.outputs.go }}
           cache: false

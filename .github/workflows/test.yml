@@ -17,7 +17,7 @@ jobs:
       image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # tests/compat reads the releases
           persist-credentials: false
@@ -33,11 +33,11 @@ jobs:
     env:
       CI: '' # as on a laptop: with CI=true the tests that need .ci/run's packages run too
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # tests/compat reads the releases
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: 1.27.x
       - run: go run ./cmd/logbraid demo
