@@ -80,7 +80,7 @@ func (rc *resolvedConfig) groupLimit() int {
 	if rc.keep.Size == 0 {
 		return maxGroupBytes
 	}
-	return int(min(rc.keep.Size/64, maxGroupBytes))
+	return int(min(rc.keep.Size/logdir.CommitDivisor, maxGroupBytes))
 }
 
 // measureLog updates what Stats reports of the files. Stats itself must answer while the disk hangs.

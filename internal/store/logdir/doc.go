@@ -32,6 +32,7 @@
 //	retention.go     deciding which rotated files to delete, also on a full disk
 //	size_limit.go    what a size limit deletes; waiting for compression
 //	keep.go          one limit for several logs: their rotation, and their shared size
+//	fractions.go     the fractions of a limit at which retention acts, and why
 //	sweep.go         the periodic pass over all logs, including those of paths with placeholders
 //	owner.go         deciding which handler wrote a log, if any
 //	skipped.go       the warnings, each given once, about files that retention keeps

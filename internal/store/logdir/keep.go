@@ -21,17 +21,16 @@ const maxKeepRotateSize = 100 << 20
 
 // Cover returns the options of one of n handlers that k bounds. It adds the rotation that o lacks.
 //
-// A file spans at most a twentieth of the age. The active files of n fixed paths take at most a quarter of the size; see
-// dueForKeep for those of templates. Smaller files would cost CPU time twice: there are more passes, and each lists more files.
+// That rotation bounds the active files of fixed paths. See dueForKeep for those of templates.
 func (k Keep) Cover(o FileOptions, n int) FileOptions {
 	o.inBudget = k.Size > 0
 	o.sizedByKeep = o.inBudget && o.RotateSize == 0 && o.RotateEvery == 0
 	if o.sizedByKeep {
-		o.RotateSize = min(k.Size/int64(max(10, 4*n)), maxKeepRotateSize)
+		o.RotateSize = min(k.Size/int64(max(fileSizeDivisor, maxActiveDivisor*n)), maxKeepRotateSize)
 	}
 	if k.Age > 0 {
 		o.MaxAge = k.Age
-		o.RotateEvery = cmp.Or(o.RotateEvery, min(max(k.Age/20, time.Second), 24*time.Hour))
+		o.RotateEvery = cmp.Or(o.RotateEvery, min(max(k.Age/fileSpanDivisor, time.Second), 24*time.Hour))
 	}
 	return o
 }
@@ -42,7 +41,7 @@ func (d *Dir) cutToKeep(logs map[string]FileOptions, listing listCache) map[stri
 	if size == 0 {
 		return nil
 	}
-	l := sizeLimit{minLeft: size / 2}
+	l := sizeLimit{minLeft: size / minLeftDivisor}
 	var nextArchive int64
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		o := logs[name]
@@ -67,10 +66,11 @@ func (d *Dir) cutToKeep(logs map[string]FileOptions, listing listCache) map[stri
 		l.files = append(l.files, files...)
 	}
 	// A large batch, or the unfinished archive of data that hardly shrinks, needs more room than is left above highWater.
-	l.bytes = size - min(max(d.limits.lastCommit+nextArchive-size/20, 0), size/4)
+	reserve := max(d.limits.lastCommit+nextArchive-size/headroomDivisor, 0)
+	l.bytes = size - min(reserve, size/maxReserveDivisor)
 	slices.SortStableFunc(l.files, func(a, b generation) int { return a.sortTime.Compare(b.sortTime) })
 	c := l.cut()
-	d.limits.credit = min(max(l.highWater()-c.used, size/64), size/8)
+	d.limits.credit = min(max(l.highWater()-c.used, size/minCreditDivisor), size/maxCreditDivisor)
 	d.noteCut(c, listing)
 	return c.upTo
 }
@@ -109,12 +109,12 @@ func (d *Dir) dueForKeep(logs []classifiedLog) map[string]bool {
 			total += info.Size
 		}
 	}
-	if total <= d.opts.Keep.Size/4 {
+	if total <= d.opts.Keep.Size/maxActiveDivisor {
 		return due
 	}
 	largestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(sizes[b], sizes[a]), cmp.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(maps.Keys(sizes), largestFirst) {
-		due[name] = total > d.opts.Keep.Size/8
+		due[name] = total > d.opts.Keep.Size/activeLeftDivisor
 		total -= sizes[name]
 	}
 	return due
