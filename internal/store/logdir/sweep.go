@@ -162,8 +162,8 @@ func (d *Dir) mayNeedHousekeeping(name string, opts FileOptions, listing listCac
 
 // hasExpiredFiles reports whether the options would delete a file of a log.
 func (d *Dir) hasExpiredFiles(name string, opts FileOptions, listing listCache) bool {
-	upTo, _, _ := d.expiredUpTo(d.activeFile(name), opts, listing)
-	return upTo > 0 || d.isIdle(name, opts.MaxAge)
+	e, _, _ := d.ownExpiry(d.activeFile(name), opts, listing)
+	return e.upTo() > 0 || d.isIdle(name, opts.MaxAge)
 }
 
 // isIdle reports whether a log's active file was last written longer ago than maxAge, if that is set.
