@@ -108,8 +108,8 @@ func (s *Splitter) emitLine(line []byte, emit func(line []byte, part int)) {
 
 // collapseRedraws removes all but the last state of each progress bar from a line, which it may overwrite. The remaining states are
 // separated by a carriage return, or by an erasure.
-func collapseRedraws(line []byte) []byte {
-	line = simplifyCommands(line)
+func collapseRedraws(raw []byte) []byte {
+	line := simplifyCommands(raw)
 	kept := line[:0]
 	last := 0         // where the last state that was kept begins
 	separator := "\r" // before the next one
@@ -135,7 +135,7 @@ func collapseRedraws(line []byte) []byte {
 		}
 		kept, separator = append(kept, state...), "\r"
 	}
-	return kept
+	return unindentLogLine(kept, raw)
 }
 
 // isRedrawOf reports whether state is the next state of the progress bar prev. Either they differ only in a spinner, or prev

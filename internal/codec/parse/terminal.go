@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 )
 
@@ -17,7 +18,10 @@ const (
 // commandAfterEscape matches a control sequence (CSI) or an operating system command (OSC), without its first byte.
 const commandAfterEscape = `(?:\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*(?:\a|\x1b\\))`
 
-var commandPattern = lazyregexp.New("\x1b(?:" + colourAfterEscape + "|" + commandAfterEscape + ")")
+var (
+	commandPattern = lazyregexp.New("\x1b(?:" + colourAfterEscape + "|" + commandAfterEscape + ")")
+	leadingColours = lazyregexp.New("^(?:\r|\x1b" + colourAfterEscape + ")*")
+)
 
 // simplifyCommands returns line with the plainForm of each escape sequence that commandPattern matches. A movement of the cursor
 // separates words, but never indents a line, which would then continue the record before it.
@@ -64,6 +68,21 @@ func plainForm(command string) string {
 		return " "
 	}
 	return ""
+}
+
+// unindentLogLine returns text, which is what remains of the line raw. If a terminal command begins raw and text is a log line, the
+// result lacks its indentation: a line that is drawn in place of a status does not continue the record before it.
+func unindentLogLine(text, raw []byte) []byte {
+	unindented := trimIndent(text)
+	if len(unindented) == len(text) || !hasPrefix(raw[len(leadingColours.Find(raw)):], "\x1b") {
+		return text
+	}
+	_ = guard.Run(func() { // after a panic, the indentation is kept
+		if endsRedraw(unindented) {
+			text = unindented
+		}
+	})
+	return text
 }
 
 // cutErased separates the text that a line has erased from a log line that was printed in its place. For any other line, after is

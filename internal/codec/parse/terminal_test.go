@@ -91,6 +91,14 @@ func TestMovedCursorLosesNoTextAndIndentsNothing(t *testing.T) {
 	checkMessages(t, "starting\n\x1b[24;1H\x1b[8CERROR: disk full\n", "info starting", "error ERROR: disk full")
 }
 
+func TestIndentedErrorAfterACommandIsAnError(t *testing.T) {
+	for _, command := range []string{"\x1b[2K", "\r\x1b[2K", "\x1b[0m\x1b[?25l", "\x1b[?25h\r\x1b[1A\x1b[2K"} {
+		checkMessages(t, "working\n"+command+"          \x1b[31mERROR\x1b[0m    disk full\n", "info working", "error ERROR    disk full")
+		checkMessages(t, "ERROR: no cart\n"+command+"    at total (cart.js:9)\n", "error ERROR: no cart")
+	}
+	checkMessages(t, "results:\n\x1b[31m\x1b[K    ERROR 3\x1b[0m\n", "info results:")
+}
+
 func TestLineThatErasesNothingStaysWhole(t *testing.T) {
 	checkMessages(t, "modem said\rERROR\n", "info modem said\rERROR")
 	quoting := strings.TrimSpace(errorEntry)
