@@ -31,23 +31,38 @@ func simplifyCommands(line []byte) []byte {
 	}
 	simple, afterWord := make([]byte, 0, len(line)), false
 	for {
-		at := commandPattern.FindSubmatchIndex(line)
-		if at == nil {
+		start, end := findCommand(line)
+		if start < 0 {
 			return append(simple, line...)
 		}
-		if text := line[:at[0]]; len(text) > 0 {
+		if text := line[:start]; len(text) > 0 {
 			simple = append(simple, text...)
 			afterWord = !hasSuffix(text, " ") && !hasSuffix(text, "\r")
 		}
-		plain := plainForm(unsafeString(line[at[0]:at[1]]))
+		plain := plainForm(unsafeString(line[start:end]))
 		if plain != " " || afterWord {
 			simple = append(simple, plain...)
 		}
 		if plain == " " || plain == "\r" || plain == erasure {
 			afterWord = false
 		}
-		line = line[at[1]:]
+		line = line[end:]
 	}
+}
+
+// findCommand returns the bounds of the first match of commandPattern, or -1. Most are plain colours, which it finds without the pattern.
+func findCommand(line []byte) (start, end int) {
+	text, command, _ := bytes.Cut(line, []byte("\x1b"))
+	if hasPrefix(command, "[") {
+		rest, isColour := bytes.CutPrefix(bytes.TrimLeft(command[1:], "0123456789;"), []byte("m"))
+		if isColour && !hasPrefix(rest, "\x0f") && !hasPrefix(rest, `\`) { // either may be a part of the match
+			return len(text), len(line) - len(rest)
+		}
+	}
+	if at := commandPattern.FindSubmatchIndex(line); at != nil {
+		return at[0], at[1]
+	}
+	return -1, -1
 }
 
 // plainForm returns what replaces an escape sequence. Only a return to the start of the line or screen is a redraw: text at any

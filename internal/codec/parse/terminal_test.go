@@ -86,6 +86,19 @@ func TestTerminalCommandsAreRemoved(t *testing.T) {
 	checkMessages(t, "main.c: \x1b[01m\x1b[Kno such file\x1b[m\x1b[K\n", "info main.c: no such file")
 }
 
+func TestFindCommandAgreesWithItsPattern(t *testing.T) {
+	pieces := []string{"", "a", "m", "\x1b", "\x1b[", "\x1b[m", "\x1b[1;31m", "\x1b[4:3m", "\x1b[2K", "\x1b(B", "\x0f", `\u000f`, `\n`}
+	for _, first := range pieces {
+		for _, second := range pieces {
+			line := []byte("x" + first + second + "y")
+			want := append(commandPattern.FindSubmatchIndex(line), -1, -1)
+			if start, end := findCommand(line); start != want[0] || end != want[1] {
+				t.Errorf("%q: got %d to %d, want %d to %d", line, start, end, want[0], want[1])
+			}
+		}
+	}
+}
+
 func TestMovedCursorLosesNoTextAndIndentsNothing(t *testing.T) {
 	checkMessages(t, "\x1b[2;1Hdisk 1: 91%\x1b[3;1Hdisk 2: 40%\x1b[1Edone\n", "info disk 1: 91% disk 2: 40% done")
 	checkMessages(t, "starting\n\x1b[24;1H\x1b[8CERROR: disk full\n", "info starting", "error ERROR: disk full")
