@@ -9,6 +9,9 @@ import (
 // "logbraid query --json" writes one array, with each row on a line of its own. A FileParser makes a record of each row, so that
 // queries chain. The columns keep their names: a row of "--by worker" has that worker, and a column "event" is not the message.
 
+// rowStart is how each row begins. An object that is not indented is a record of a program, even if the program's log is one array.
+const rowStart = "  {"
+
 // A rowsState says where a FileParser is in such a text. Only a text that begins with an array has rows, and only within its arrays.
 type rowsState uint8
 
@@ -67,7 +70,7 @@ func (f *FileParser) takeLineOfRows(line []byte) bool {
 		f.rows = rowsAfterArray
 		return true
 	case f.rows == rowsInArray, f.hasOpeningBracket():
-		return f.emitRow(line)
+		return hasPrefix(line, rowStart) && f.emitRow(line)
 	case string(line) == "[", string(line) == "[]":
 		f.brackets = append(f.brackets, string(line))
 		return true

@@ -95,7 +95,7 @@ func TestQueriesChain(t *testing.T) {
 
 		{totals + `--json | logbraid query count 'max(total)' 'round(stddev(total),3)' --by worker --csv -`, 0, `\nw1,6,5.5,1.871\nw4,6,8.5,1.871$`},
 		{totals + `--json >rows.json; logbraid logs --sort total --limit 1 --columns trial,total rows.json`, 0, `^trial,total\n9,8.5$`},
-		{`cat rows.json rows.json | tr -d ' ' | logbraid query --csv -`, 0, `^count\n24$`},
+		{`cat rows.json rows.json | logbraid query --csv -`, 0, `^count\n24$`},
 		{totals + `--json --having n=0 | logbraid query --csv -`, 0, `^count\n0$`},
 		{`logbraid query --by level,trial --json | logbraid query 'sum(count)' --level error --csv -`, 0, `^sum\(count\)\n3$`},
 		{`logbraid query --by event --every 1s --json seconds.log >times.json; logbraid query --by event --every 1h --csv times.json`, 0,
@@ -111,8 +111,11 @@ func TestQueriesChain(t *testing.T) {
 		// Outside an array, a line of JSON is a record of a program, and a bracket is text.
 		{`printf '[]\n{"severity":"ERROR","message":"boom"}\n[]\n' | logbraid logs --columns level,msg -`, 0,
 			`^level,msg\ninfo,\[]\nerror,boom\ninfo,\[]$`},
-		{`printf '[\n{"a":1}\n]\n{"severity":"ERROR","message":"boom"}\n' | logbraid logs --columns level,msg -`, 0,
+		{`printf '[\n  {"a":1}\n]\n{"severity":"ERROR","message":"boom"}\n' | logbraid logs --columns level,msg -`, 0,
 			`^level,msg\ninfo,\nerror,boom$`},
+		// A program's log may be one array, which lacks its end while the program runs.
+		{`printf '[\n{"timestamp":"2026-03-10T10:00:00Z","severity":"ERROR","message":"boom"}\n' | logbraid logs --columns time,level,msg -`, 0,
+			`\n2026-03-10T10:00:00.0*Z,error,boom$`},
 	})
 }
 
