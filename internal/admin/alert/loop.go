@@ -60,6 +60,7 @@ func (a *Alerter) tick() {
 		case phaseIdle:
 			if isDue {
 				q.sendAt = now.Add(groupWait)
+				a.explainSchedule(q)
 			}
 		case phaseDue:
 			if err := a.sendDue(q, sendTimeout); err != nil {
@@ -89,7 +90,8 @@ func (a *Alerter) sendDue(q queue, timeout time.Duration) error {
 	if hasDisk {
 		a.dropInterrupted()
 	}
-	m, lines := a.compose(q.dueLines())
+	due := q.dueLines()
+	m, lines := a.compose(due)
 	if len(lines) == 0 {
 		return nil
 	}
@@ -101,6 +103,7 @@ func (a *Alerter) sendDue(q queue, timeout time.Duration) error {
 	err := a.send(ctx, m)
 	q.noteAttempt(err)
 	a.noteStatus(err)
+	a.explainSend(lines, len(due), err)
 	if hasDisk {
 		a.disk.do(func() { a.saveResult(lines, err) })
 	} else if err == nil {

@@ -64,6 +64,10 @@ func (a *Alerter) groupNewRecords(limit time.Duration) error {
 	if !a.findCommitted() {
 		return nil
 	}
+	if a.explainer.isOn() {
+		before := a.groupCounts()
+		defer a.explainGroups(before)
+	}
 	err := a.groupInOrder(limit)
 	if err == nil {
 		a.closeAhead()
@@ -93,6 +97,7 @@ func (a *Alerter) findCommitted() bool {
 	if a.tail == nil {
 		a.file = h.File
 		a.load()
+		a.Diagnostics.Debug("reading the log for alerts; no alert for records below the alert level", "file", a.file, "alert_level", a.Level.String())
 	}
 	return true
 }

@@ -43,13 +43,14 @@ func (a *Alerter) sharedSettings() []string {
 	return []string{"LOGBRAID_ALERT_LEVEL=" + a.Level.String(), fmt.Sprint("LOGBRAID_ALERT_CAUSES=", a.AlertOnNewCauses)}
 }
 
-// compareWithHolder warns once if the process that serves the target has other settings.
+// compareWithHolder reports once that another process serves the target, with a warning if that has other settings.
 func (a *Alerter) compareWithHolder() {
 	text, _ := filesystem.ReadFile(a.targetPath(".lock"))
 	if a.knowsHolder || len(text) == 0 {
 		return
 	}
 	a.knowsHolder = true
+	a.Diagnostics.Debug("no alert from this job for now", "reason", "another job with the same target sends the alerts of the log directory")
 	others := slices.DeleteFunc(strings.Fields(string(text)), func(s string) bool { return slices.Contains(a.sharedSettings(), s) })
 	if len(others) > 0 {
 		a.Diagnostics.Warn("another job sends the alerts of the log directory, and has other settings; they apply to this job while it runs",
