@@ -95,7 +95,7 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines mis
 	files := slices.Clone(standalone)
 	for i, f := range c.files {
 		stats := c.log.results[i].stats(f)
-		if f.ActiveHandle == nil || !c.isNewGeneration(stats.HeadHash) {
+		if !IsNewGeneration(stats, c.Name, c.state, func() *journal.State { return c.current }) {
 			files = append(files, stats)
 		}
 	}
@@ -132,15 +132,16 @@ func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines mis
 	return lines
 }
 
-// isNewGeneration reports whether the collector began the file with this head after the state was read. Such a file has the
-// path of the generation that the state calls active, but must not make up for that generation's lines.
-func (c *catalogCheck) isNewGeneration(head uint32) bool {
-	active, hasActive := c.state.Files[c.Name]
-	if !hasActive || head == active.HeadHash {
+// IsNewGeneration reports whether the collector began a log's active file after state was read. Such a file has the path of the
+// generation that state calls active, but must not make up for that generation's lines. current returns a state that was read
+// after the file, and is rarely called.
+func IsNewGeneration(f layout.FileStats, name string, state *journal.State, current func() *journal.State) bool {
+	active, hasActive := state.Files[name]
+	if f.ActiveHandle == nil || !hasActive || f.HeadHash == active.HeadHash {
 		return false
 	}
-	return slices.ContainsFunc(c.current.CatalogEntries(c.Name), func(g journal.CatalogEntry) bool {
-		return g.HeadHash == head && g.Gen > active.Gen
+	return slices.ContainsFunc(current().CatalogEntries(name), func(g journal.CatalogEntry) bool {
+		return g.HeadHash == f.HeadHash && g.Gen > active.Gen
 	})
 }
 
