@@ -129,6 +129,22 @@ def test_text_that_a_handler_writes_to_the_other_stream_is_not_logged(script, be
     assert (done.stdout, done.stderr) == ("1 disk full\n", "")
 
 
+def test_what_a_memory_handler_prints_later_is_not_logged(script):
+    pytest.importorskip("colorama")
+    handler = "logging.handlers.MemoryHandler(2, target=logging.StreamHandler())"
+    calls = "logging.info('a'); logging.info('b'); logging.info('c'); logging.shutdown()"
+    done = run_with_console(script, "import logging.handlers", handler, calls)
+    assert (done.stdout, done.stderr) == ("3 a\nb\nc\n", "")
+
+
+def test_what_a_memory_handler_prints_is_logged_if_the_log_lacks_the_record(script):
+    pytest.importorskip("colorama")
+    calls = ("apart = logging.getLogger('apart'); apart.propagate = False; "
+             "apart.addHandler(logging.handlers.MemoryHandler(2, target=logging.StreamHandler())); "
+             "apart.info('a'); apart.info('b')")
+    assert run_with_console(script, "import logging.handlers", "logging.NullHandler()", calls).stderr == "a\nb\n"
+
+
 def test_stream_that_the_program_drops_is_flushed(script):
     pytest.importorskip("colorama")
     calls = ("out = open(2, 'w', closefd=False); console = logging.StreamHandler(out); "
