@@ -3,6 +3,8 @@ package layout
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
+	"hash/crc32"
 	"io"
 	"math"
 	"os"
@@ -102,7 +104,14 @@ func copiesAmong(alike []File) (copies []File) {
 	for _, f := range alike {
 		if f.Scheme <= SchemeNative {
 			originals = append(originals, f)
-		} else {
+		}
+	}
+	for _, f := range alike {
+		switch {
+		case f.Scheme <= SchemeNative:
+		case slices.ContainsFunc(originals, f.isGzipOf):
+			copies = append(copies, f)
+		default:
 			candidates = append(candidates, f)
 			ends[f.Path] = f.readEnd()
 		}
@@ -117,6 +126,26 @@ func copiesAmong(alike []File) (copies []File) {
 	}
 	return copies
 }
+
+// isGzipOf reports whether f is a gzip archive of a file's beginning, by the CRC-32 and the size with which such an archive ends
+// (RFC 1952). Every command lists the log, and decompressing the backups each time would cost ten times as much.
+func (f File) isGzipOf(original File) bool {
+	h, done, err := f.Open()
+	if err != nil {
+		return false
+	}
+	defer done()
+	content := contentOf(h)
+	var trailer struct{ CRC, Size uint32 }
+	last := io.NewSectionReader(content, content.Size()-gzipTrailerSize, gzipTrailerSize)
+	if compressionOf(content) != Gzip || binary.Read(last, binary.LittleEndian, &trailer) != nil || trailer.Size == 0 {
+		return false
+	}
+	sum := crc32.NewIEEE()
+	return original.copyText(sum, 0, int64(trailer.Size)) == nil && sum.Sum32() == trailer.CRC
+}
+
+const gzipTrailerSize = 8
 
 // comparedBytes is how much of a copy's end is compared. It has at least the run and seq of the last record.
 const comparedBytes = 256
@@ -145,7 +174,7 @@ func (f File) readEnd() textEnd {
 	if content := contentOf(h); !IsCompressed(content) {
 		end.size = max(0, content.Size()-comparedBytes)
 	}
-	if copyText(&end, contentOf(h), end.size, math.MaxInt64) != nil {
+	if f.copyText(&end, end.size, math.MaxInt64) != nil {
 		return textEnd{}
 	}
 	return end
@@ -154,18 +183,19 @@ func (f File) readEnd() textEnd {
 // isIn reports whether a file has this end at the same offset. Its size would not show that, since it may have been truncated and
 // written again.
 func (e textEnd) isIn(f File) bool {
-	h, done, err := f.Open()
-	if err != nil {
-		return false
-	}
-	defer done()
 	var text bytes.Buffer
-	err = copyText(&text, contentOf(h), e.size-int64(len(e.last)), e.size)
+	err := f.copyText(&text, e.size-int64(len(e.last)), e.size)
 	return err == nil && e.size > 0 && bytes.Equal(text.Bytes(), e.last)
 }
 
 // copyText copies a range of a file's uncompressed text, as far as the file has it.
-func copyText(w io.Writer, content *io.SectionReader, from, to int64) error {
+func (f File) copyText(w io.Writer, from, to int64) error {
+	h, done, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer done()
+	content := contentOf(h)
 	if !IsCompressed(content) {
 		_, err := io.Copy(w, io.NewSectionReader(content, from, to-from))
 		return err

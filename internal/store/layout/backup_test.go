@@ -19,6 +19,9 @@ func TestListLeavesOutOnlyCopiesThatAddNothing(t *testing.T) {
 		return text
 	}
 	packed := func(text string) string { return string(testutil.Gzip(text)) }
+	long := records(1) + strings.Repeat(records(2), 1000)
+	unreadable := []byte(packed(long)) // only decompressing all of it shows that
+	copy(unreadable[len(unreadable)-20:], "\xff\xff\xff\xff\xff\xff")
 	type files = map[string]string
 	for name, c := range map[string]struct{ listed, leftOut files }{
 		"of the active file":  {files{"a": records(1, 2)}, files{"a.2026-01-01": records(1), "a.2026-01-02": records(1, 2)}},
@@ -33,6 +36,10 @@ func TestListLeavesOutOnlyCopiesThatAddNothing(t *testing.T) {
 		"of a deleted file":   {files{"a.2026-01-02": records(1, 2)}, files{"a.2026-01-01": records(1)}},
 		"longer than the log": {files{"a": records(1), "a.2026-01-01": records(1, 2)}, nil},
 		"lost, and regrown":   {files{"a": records(1, 3, 4), "a.2026-01-01": records(1, 2)}, nil},
+		"lost, compressed":    {files{"a": records(1, 3, 4), "a.2026-01-01.gz": packed(records(1, 2))}, nil},
+		"longer, compressed":  {files{"a": records(1), "a.2026-01-01.gz": packed(records(1, 2))}, nil},
+		"not decompressed":    {files{"a": long + records(3)}, files{"a.2026-01-01.gz": string(unreadable)}},
+		"two members":         {files{"a": records(1, 2, 3)}, files{"a.2026-01-01.gz": packed(records(1)) + packed(records(2))}},
 		"banner":              {files{"a": "shop 4.2\nthird\n", "a.1": "shop 4.2\n", "a.2": "shop 4.2\nfirst\n"}, nil},
 		"no time":             {files{"a": "INFO started\n", "a.1": "INFO started\n", "a-20260101": "INFO started\n"}, nil},
 	} {
