@@ -106,5 +106,5 @@ func (r *Reader) logBinaryOnce(stderr bool) {
 	r.binaryLogged[stream] = true
 	l := encode.GetLine()
 	l.Start(time.Now(), record.Info, wire.OwnLogger, msgBinaryOutput)
-	r.intake.Emit(l, []slog.Attr{slog.String("stream", stream)})
+	r.emit(l, []slog.Attr{slog.String("stream", stream)})
 }

@@ -42,11 +42,14 @@ func (f Failure) Record() ending.Record {
 }
 
 // LogFailure makes the relay log f after the command's output and in the same run, so that readers show the two together.
-// Call it before Close or Detach.
+// Call it before Close or Leave.
 func (r *Relay) LogFailure(f Failure) { r.backend.setStatus(commandStatus{Failure: &f}) }
 
-// logFailure logs the record of LogFailure, once.
-func (b *inProcessBackend) logFailure() {
+// logFailure logs the reason that a failed command may have printed below the level, and then the record of LogFailure, once.
+func (b *inProcessBackend) logFailure(failed bool) {
+	if failed {
+		private.Of(b.pub).EmitLastFilteredStderr()
+	}
 	f := b.failure
 	if f == nil {
 		return

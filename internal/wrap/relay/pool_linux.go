@@ -103,7 +103,8 @@ func openDescriptors() (fds []int) {
 }
 
 // dropStrayDescriptors replaces with standard input, which is /dev/null, the descriptors that the relay has inherited beyond
-// its n files, because they lack close-on-exec. An idle relay would keep a lock held, or the reader of a pipe waiting.
+// its n files, because they lack close-on-exec. A relay that outlives its command would keep a lock held, or the reader of a
+// pipe waiting.
 func dropStrayDescriptors(n int) {
 	for _, fd := range openDescriptors() {
 		if flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0); err == nil && flags == 0 && fd >= firstInheritedFD+n {

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
 
-// inheritedState returns "", so no relay joins a pool, and the other functions are not called.
+// inheritedState returns "", so no relay joins a pool, and the other functions have no effect.
 func inheritedState() string { return "" }
 
 func replySocket() (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }

@@ -1,0 +1,100 @@
+//go:build unix && !logbraid_norelay
+
+package process
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+	"github.com/logbraid/logbraid/internal/wrap/relay"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
+
+// leaveGrandchild runs a command that prints one line, with a server that never answers. The command's child stays silent until
+// release is called, and then runs script.
+func leaveGrandchild(t *testing.T, bufferDir, script string) (end ChildEnd, release func()) {
+	t.Helper()
+	server := testutil.Value(net.Listen("tcp", "127.0.0.1:0"))
+	stdin, hold, err := os.Pipe()
+	testutil.Must(t, err)
+	t.Cleanup(func() {
+		filesystem.CloseAll(stdin, hold)
+		server.Close()
+	})
+	cmd := exec.Command("sh", "-c", "echo early; exec 3<&0; (cat <&3; "+script+") &")
+	cmd.Stdin = stdin
+	cmd.Env = append(os.Environ(), "LOGBRAID_APP=test", "LOGBRAID_NATS_URL=nats://"+server.Addr().String(),
+		"LOGBRAID_BUFFER_DIR="+bufferDir, "LOGBRAID_CLOSE_TIMEOUT=50ms")
+	setNewGroup(cmd)
+	c := testutil.Value(start(cmd, relay.Options{}, startGroup, func(string) {}))
+	c.linger = 20 * time.Millisecond
+	c.keepsOrphans = true
+	c.trackStopSignal(syscall.SIGHUP) // a reload, which must not end the grandchild
+	end = c.wait(t.Context())
+	if end.HadOrphans || !end.Output.Left {
+		t.Fatalf("got %+v, want the grandchild to be left running", end)
+	}
+	return end, func() { hold.Close() }
+}
+
+func TestRunEndsBeforeSilentGrandchild(t *testing.T) {
+	dir := t.TempDir()
+	buffers := func() []ring.FileStatus { return ring.ListReadable([]string{dir}, "") }
+	end, release := leaveGrandchild(t, dir, "echo late")
+	testutil.Must(t, end.Err)
+	first := buffers()[0]
+	if _, err := os.Stat(sender.CrashPath(first.Path)); err == nil {
+		t.Fatal("the run still has its death message, so a kill of the relay would be logged as a loss")
+	}
+	testutil.Until(t, "the release of the run's buffer", func() bool { return !first.InUse() })
+
+	release()
+	testutil.Until(t, "a closed run with the grandchild's line", func() bool {
+		all := buffers()
+		isLate := func(b ring.FileStatus) bool { return b.Info.Identity.Run != end.Output.Run && b.Stats.Pending == 1 }
+		return slices.ContainsFunc(all, isLate) && !slices.ContainsFunc(all, ring.FileStatus.InUse)
+	})
+}
+
+func TestSilentGrandchildHidesNoLoss(t *testing.T) {
+	end, _ := leaveGrandchild(t, publisher.NoBufferDir, "true")
+	if end.Output.Lost != 1 {
+		t.Errorf("got %d lost records, want 1: %+v", end.Output.Lost, end)
+	}
+}
+
+// A script under flock(1) closes the lock's descriptor for its daemon, and cannot close the relay's.
+func TestRelayOfGrandchildHoldsNoInheritedDescriptor(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs /proc")
+	}
+	dir := t.TempDir()
+	lock := testutil.Value(os.Create(filepath.Join(t.TempDir(), "lock")))
+	defer lock.Close()
+	inherited := testutil.Value(syscall.Dup(int(lock.Fd()))) // without close-on-exec
+	defer syscall.Close(inherited)
+	leaveGrandchild(t, dir, "true")
+
+	relayPID := ring.ListReadable([]string{dir}, "")[0].Info.PID
+	links := testutil.Value(filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", relayPID)))
+	if len(links) == 0 {
+		t.Fatal("the relay has exited before the grandchild")
+	}
+	for _, link := range links {
+		if info, err := os.Stat(link); err == nil && os.SameFile(info, testutil.Value(lock.Stat())) {
+			t.Errorf("the relay holds the lock as %s", link)
+		}
+	}
+}
