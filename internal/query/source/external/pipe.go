@@ -73,49 +73,67 @@ func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 	defer p.mu.Unlock()
 	if p.replayDiscarded {
 		return source.ErrReadOnce
-	} else if p.parser == nil {
+	}
+	if p.parser == nil {
 		p.start()
 	}
 	r.InRunOfRef = r.isRunOfRef(externalRunID(p.path))
 	tick := time.NewTicker(continuationWait)
 	defer tick.Stop()
-	for shown, quiet, due := 0, false, false; ; {
-		for ; shown < len(p.records); shown++ {
-			r.FromText = p.records[shown].fromText
-			r.refuseUTF16(p.parser, p.archive, p.name())
-			r.emitRecord(p.parser, p.name(), p.records[shown].line)
-		}
-		if p.parsedBytes > maxReplayBytes {
-			p.records = nil
-			p.replayDiscarded = true
-			shown = 0
-		}
-		if due && r.Wait != nil && r.err == nil {
-			r.err = r.pause(0)
-		}
-		if r.err == nil && p.endErr == io.EOF && p.archive.found() {
-			return r.ShowNote(p.archive.note(p.name()))
-		}
-		if r.err != nil || p.endErr == io.EOF {
-			r.reportNULs(p.parser, p.name())
-			r.reportArrivalTimes(p)
-			return r.err
-		} else if errors.Is(p.endErr, logfile.ErrDamaged) {
-			return r.ShowNote("records are missing here: " + p.endErr.Error())
-		} else if p.endErr != nil {
-			return fmt.Errorf("read the log: %w", p.endErr)
-		}
+
+	following := r.Wait != nil
+	quiet := false // nothing has arrived since the last tick
+	next := r.emitPipeRecords(p, 0)
+	for r.err == nil && p.endErr == nil {
 		select {
 		case c := <-p.reads:
 			p.feed(c)
-			quiet, due = false, false
+			next = r.emitPipeRecords(p, next)
+			quiet = false
 		case <-tick.C:
-			p.tick(quiet, r.Wait != nil)
-			due = quiet || r.Last == 0
+			p.tick(quiet, following)
+			next = r.emitPipeRecords(p, next)
+			// A follower flushes its output on each tick. With --tail, it first waits for the end of the pipe's backlog.
+			inBacklog := r.Last != 0 && !quiet
+			if following && !inBacklog && r.err == nil {
+				r.err = r.pause(0)
+			}
 			quiet = true
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+	return r.finishPipe(p)
+}
+
+// emitPipeRecords emits p.records from the index first, and returns the index at which to continue. It discards the records
+// once they are too many to keep for a second pass.
+func (r *externalReader) emitPipeRecords(p *pipe, first int) (next int) {
+	for _, rec := range p.records[first:] {
+		r.FromText = rec.fromText
+		r.refuseUTF16(p.parser, p.archive, p.name())
+		r.emitRecord(p.parser, p.name(), rec.line)
+	}
+	if p.parsedBytes > maxReplayBytes {
+		p.records = nil
+		p.replayDiscarded = true
+	}
+	return len(p.records)
+}
+
+// finishPipe shows the notes of a pass that the pipe or the reader has ended, and returns the result of that pass.
+func (r *externalReader) finishPipe(p *pipe) error {
+	switch {
+	case r.err == nil && p.endErr == io.EOF && p.archive.found():
+		return r.ShowNote(p.archive.note(p.name()))
+	case r.err != nil || p.endErr == io.EOF:
+		r.reportNULs(p.parser, p.name())
+		r.reportArrivalTimes(p)
+		return r.err
+	case errors.Is(p.endErr, logfile.ErrDamaged):
+		return r.ShowNote("records are missing here: " + p.endErr.Error())
+	default:
+		return fmt.Errorf("read the log: %w", p.endErr)
 	}
 }
 
