@@ -15,56 +15,88 @@ import (
 // resent. So messages are taken by the time they were stored, and a batch that does not continue its run waits until
 // no other stream has anything older. A handover pauses for longer than the servers' clocks may differ.
 
-// mergeTimeout is how long a stalled stream holds up the others.
-const mergeTimeout = 30 * time.Second
+const (
+	// mergeTimeout is how long a stalled stream holds up the others.
+	mergeTimeout = 30 * time.Second
+	// mergeRecheck is how often a waiting batch asks whether the other streams still have something older.
+	mergeRecheck = 250 * time.Millisecond
+)
 
-// next returns the next item, of the next message where the last has been taken. Only the reader calls it.
+// next returns the next item. When those of the current message are used up, it processes the oldest message of all streams.
+// Only the reader calls it.
 func (s *streamSource) next(ctx context.Context) (item, error) {
-	var waited time.Duration // by a batch, for another stream
-	var checkedAt time.Time  // when waited was last updated; zero if no batch waits
+	var stall stallTimer
 	for len(s.pendingItems) == 0 {
 		if s.ctx.Err() != nil {
 			return item{}, errClosed
 		}
-		if s.current != nil {
-			s.current.finishHead(s.currentAwaitsCommit)
-			s.current = nil
-			s.saveEarly()
-		}
+		s.finishCurrent()
 		c, err := s.nextCandidate()
 		if err != nil || c.gap != nil {
 			s.autosave.isDue = true
 			return item{gap: c.gap}, err
 		}
-		var retry <-chan time.Time
-		if c.head != nil {
-			if len(c.idleFeeds) == 0 || s.tracker.isContiguous(c.head.message) || !s.mayHavePending(ctx, c.idleFeeds) {
-				waited = 0
-				checkedAt = time.Time{}
-				s.process(c)
-				continue
-			}
-			if !checkedAt.IsZero() {
-				waited += min(time.Since(checkedAt), requestTimeout) // the rest is a slow link, not a stalled stream
-			}
-			checkedAt = time.Now()
-			if waited > mergeTimeout {
+		switch {
+		case c.head == nil:
+			err = s.awaitMessage(ctx, nil)
+		case s.mustWait(ctx, c):
+			stall.advance()
+			if stall.waited > mergeTimeout {
 				s.process(c)
 				return item{gap: &Gap{Err: fmt.Errorf("a stream is stalled: earlier records on %s may be missed", c.head.subject)}}, nil
 			}
-			retry = time.After(retryInterval / 4)
+			err = s.awaitMessage(ctx, time.After(mergeRecheck))
+		default:
+			stall = stallTimer{}
+			s.process(c)
 		}
-		select {
-		case <-s.wake:
-		case <-retry:
-		case <-s.ctx.Done():
-		case <-ctx.Done():
-			return item{}, ctx.Err()
+		if err != nil {
+			return item{}, err
 		}
 	}
 	p := s.pendingItems[0]
 	s.pendingItems = s.pendingItems[1:]
 	return p, nil
+}
+
+// A stallTimer measures how long a batch has waited for another stream.
+type stallTimer struct {
+	waited     time.Duration
+	advancedAt time.Time // zero before the first wait
+}
+
+// advance adds the time since the last call, up to requestTimeout. Any more is due to a slow link, not to a stalled stream.
+func (t *stallTimer) advance() {
+	if !t.advancedAt.IsZero() {
+		t.waited += min(time.Since(t.advancedAt), requestTimeout)
+	}
+	t.advancedAt = time.Now()
+}
+
+// finishCurrent releases the message whose items have all been returned, if there is one.
+func (s *streamSource) finishCurrent() {
+	if s.current != nil {
+		s.current.finishHead(s.currentAwaitsCommit)
+		s.current = nil
+		s.saveEarly()
+	}
+}
+
+// mustWait reports whether another stream may still deliver an earlier part of the candidate's run.
+func (s *streamSource) mustWait(ctx context.Context, c mergeCandidate) bool {
+	return len(c.idleFeeds) > 0 && !s.tracker.isContiguous(c.head.message) && s.mayHavePending(ctx, c.idleFeeds)
+}
+
+// awaitMessage waits until a feed has news, recheck fires, or the source is closed. It fails only if ctx ends.
+func (s *streamSource) awaitMessage(ctx context.Context, recheck <-chan time.Time) error {
+	select {
+	case <-s.wake:
+	case <-recheck:
+	case <-s.ctx.Done():
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
 }
 
 func (s *streamSource) process(c mergeCandidate) {
