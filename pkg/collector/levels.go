@@ -24,9 +24,12 @@ type LevelChange struct {
 	Workers []string      `json:"workers"`
 }
 
+// resetLevels is the value of [LevelChange.Levels] that ends all changes.
+const resetLevels = "reset"
+
 // Validate returns an error if the change is invalid.
 func (change LevelChange) Validate() error {
-	if change.Levels == "reset" {
+	if change.Levels == resetLevels {
 		if len(change.Apps)+len(change.Workers) > 0 {
 			return errors.New("change levels: reset ends all changes, so it takes no apps or workers")
 		}
@@ -65,7 +68,7 @@ type levelChanges struct {
 type levelChange struct {
 	wire.LevelChange
 	expiresAt time.Time
-	reset     bool // it is repeated with 0 seconds, for workers that were away at the reset
+	cancelled bool // by a reset; it is published with 0 seconds left
 }
 
 // ChangeLevels applies a change to the matching workers within a second. They return to their previous levels when it expires.
@@ -76,32 +79,53 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	if err := change.Validate(); err != nil {
 		return "", err
 	}
-	l := &c.levels
-	if change.Levels == "reset" {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		for i := range l.active {
-			l.active[i].reset = true
-		}
-		return "", l.conn.Publish(l.subject, []byte("[]"))
+	if change.Levels == resetLevels {
+		return "", c.levels.reset()
 	}
+	change.ID = cmp.Or(change.ID, wire.NewRunID())
+	c.levels.add(change)
+	return change.ID, nil
+}
+
+func (l *levelChanges) add(change LevelChange) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	id = cmp.Or(change.ID, wire.NewRunID())
 	l.active = append(l.active, levelChange{
-		LevelChange: wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers},
+		LevelChange: wire.LevelChange{ID: change.ID, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers},
 		expiresAt:   time.Now().Add(change.For),
 	})
 	l.publishLocked()
-	return id, nil
 }
 
+// reset ends all changes, including those of other collectors: that is what an empty list means to a worker.
+// A worker that is disconnected now misses that list, so each change of ours is repeated as cancelled until it expires.
+func (l *levelChanges) reset() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i := range l.active {
+		l.active[i].cancelled = true
+	}
+	return l.conn.Publish(l.subject, []byte("[]"))
+}
+
+// republish drops the changes that have expired, and publishes the rest again.
+func (l *levelChanges) republish() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	l.active = slices.DeleteFunc(l.active, func(c levelChange) bool { return !c.expiresAt.After(now) })
+	if len(l.active) > 0 { // workers know when a change is over; an empty list would end other collectors' too
+		l.publishLocked()
+	}
+}
+
+// publishLocked publishes the active changes, of which there must be at least one, and schedules their repetition.
 func (l *levelChanges) publishLocked() {
 	now := time.Now()
 	changes := make([]wire.LevelChange, len(l.active))
 	for i, c := range l.active {
 		changes[i] = c.LevelChange
-		if !c.reset {
+		if !c.cancelled {
 			changes[i].SecondsLeft = c.expiresAt.Sub(now).Seconds()
 		}
 	}
@@ -112,15 +136,7 @@ func (l *levelChanges) publishLocked() {
 	if l.republishTimer != nil {
 		l.republishTimer.Stop()
 	}
-	if len(l.active) > 0 && !l.conn.IsClosed() {
-		l.republishTimer = time.AfterFunc(republishEvery, func() {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			now := time.Now()
-			l.active = slices.DeleteFunc(l.active, func(c levelChange) bool { return !c.expiresAt.After(now) })
-			if len(l.active) > 0 { // workers know when a change is over; an empty list would end other collectors' too
-				l.publishLocked()
-			}
-		})
+	if !l.conn.IsClosed() {
+		l.republishTimer = time.AfterFunc(republishEvery, l.republish)
 	}
 }
