@@ -75,13 +75,13 @@ func (f File) isBackup(s *journal.State, name string) bool {
 // withoutCopies leaves out each file under logrotate's names whose records are all in another file. Only a record of ours identifies a
 // file, by its run and seq: a banner, or a layout without a time, begins many files with the same line.
 func withoutCopies(files []File) []File {
-	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeNative }) {
-		return files
+	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeNative && f.firstRecord() != "" }) {
+		return files // without opening each of our own files
 	}
 	byFirstRecord := map[string][]File{}
 	for _, f := range slices.Backward(files) {
-		if line, _ := f.FirstLine(); IsRecord(line) { // reading the file reports the error
-			byFirstRecord[string(line)] = append(byFirstRecord[string(line)], f)
+		if first := f.firstRecord(); first != "" {
+			byFirstRecord[first] = append(byFirstRecord[first], f)
 		}
 	}
 	isCopy := map[string]bool{}
@@ -91,6 +91,15 @@ func withoutCopies(files []File) []File {
 		}
 	}
 	return slices.DeleteFunc(files, func(f File) bool { return isCopy[f.Path] })
+}
+
+// firstRecord returns the file's first line if that is a record of ours, and otherwise "".
+func (f File) firstRecord() string {
+	line, _ := f.FirstLine() // reading the file reports the error
+	if !IsRecord(line) {
+		return ""
+	}
+	return string(line)
 }
 
 // copiesAmong returns the copies among files that begin with the same record. It compares each one only with the files that stay, since

@@ -63,3 +63,17 @@ func TestListLeavesOutOnlyCopiesThatAddNothing(t *testing.T) {
 		}
 	}
 }
+
+// A log that logrotate managed before logbraid keeps those files for years. Opening a file allocates, so allocations show the cost.
+func TestAnotherProgramsFileCausesNoSearchForCopies(t *testing.T) {
+	const rotated = 50
+	path := filepath.Join(t.TempDir(), "a")
+	testutil.WriteFile(t, path+".1", "shop 4.2\n")
+	for gen := range uint64(rotated) {
+		testutil.WriteFile(t, RotatedName(path, gen+1), "line\n")
+	}
+	files := testutil.Value(ListRotated(path))
+	if got := testing.AllocsPerRun(1, func() { withoutCopies(files) }); got >= 2*rotated {
+		t.Errorf("got %.0f allocations, want too few to open %d files", got, rotated)
+	}
+}
