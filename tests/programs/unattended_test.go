@@ -25,11 +25,13 @@ func TestBackgroundJobOutlivesTheWrapper(t *testing.T) {
 			j.shell("logbraid " + wrapper + " -- sh job.sh >out 2>&1")
 			j.write("go", "")
 			harness.Until(t, "the background job to finish", func() bool { return len(j.read("done")) == copies })
-			if wrapper != "exec" {
-				j.awaitBuffersReleased("logs")
-				j.shell("logbraid run -- true")
-			}
-			harness.Until(t, "its output", func() bool { return len(j.log().with("late")) == copies })
+			harness.Until(t, "its output", func() bool {
+				if wrapper != "exec" { // the relay creates a buffer for the late output, which the next job delivers
+					j.awaitBuffersReleased("logs")
+					j.shell("logbraid run -- true")
+				}
+				return len(j.log().with("late")) == copies
+			})
 		})
 	}
 }
