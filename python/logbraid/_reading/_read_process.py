@@ -38,7 +38,7 @@ _TERMS = {
 class ReadProcess:
     """The program behind one read. A with block that has read all its output raises its error; any other stops it."""
 
-    def __init__(self, flags: list[str], env: dict[str, str] | None, needs_acks: bool, follows: bool = False) -> None:
+    def __init__(self, flags: list[str], env: dict[str, str], needs_acks: bool, follows: bool = False) -> None:
         import subprocess
 
         self.handled = 0  # what the next acknowledgement covers
@@ -50,7 +50,7 @@ class ReadProcess:
         self._process = subprocess.Popen(
             [_binary.find(), "python", "read", *flags],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            env=env or os.environ, start_new_session=True, creationflags=_DETACHED)
+            env=env, start_new_session=True, creationflags=_DETACHED)
         assert self._process.stdin
         self._input = self._process.stdin
         self._output: Any = self._process.stdout

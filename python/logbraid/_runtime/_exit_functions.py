@@ -20,16 +20,20 @@ _STOP_SIGNALS = () if sys.platform == "win32" else (signal.SIGTERM, signal.SIGIN
 
 @functools.lru_cache(None)
 def wrap(before_exit: Callable[[int], None], around_stop_signal: Callable[[int], ContextManager[None]]) -> None:
-    """Call the first function with the status of os._exit, and the second with a signal that should end the process."""
-    setattr(os, "_exit", _Exit(before_exit))
+    """Call the first function with the status of os._exit, and the second with a signal that should end the process.
+
+    A forked worker ends with os._exit, and a daemon's parent. Programs also call it when all else hangs, so the first
+    function must not wait for a pipe, as logging the records that the thread is still handling would.
+    """
+    setattr(os, "_exit", _Ending("_exit", before_exit))
     if _STOP_SIGNALS and hasattr(signal, "raise_signal"):  # since Python 3.8
         setattr(signal, "raise_signal", _RaiseSignal(around_stop_signal))
 
 
 @functools.lru_cache(None)
 def wrap_abort(before: Callable[[], None]) -> None:
-    """Call a function before os.abort."""
-    setattr(os, "abort", _Abort(before))
+    """Call a function before os.abort. absl's handler ends the process that way, once it has printed a fatal record."""
+    setattr(os, "abort", _Ending("abort", before))
 
 
 class _BuiltIn:
@@ -49,36 +53,18 @@ class _BuiltIn:
         return repr(self._plain)
 
 
-class _Exit(_BuiltIn):
-    """A forked worker ends this way, and a daemon's parent.
+class _Ending(_BuiltIn):
+    """A function of os that ends the process at once. before gets its arguments first."""
 
-    Unlike os.abort, it does not first log the records that the thread is still handling. Programs call it when all
-    else hangs, so it must not wait for a pipe.
-    """
-
-    def __init__(self, before: Callable[[int], None]) -> None:
-        super().__init__(os, "_exit")
+    def __init__(self, name: str, before: Callable[..., None]) -> None:
+        super().__init__(os, name)
         self._before = before
 
-    def __call__(self, status: int) -> None:
+    def __call__(self, *args: int, **kwargs: int) -> None:
         try:
-            self._before(status)
+            self._before(*args, **kwargs)
         finally:
-            self._plain(status)
-
-
-class _Abort(_BuiltIn):
-    """absl's handler ends the process this way, once it has printed a fatal record."""
-
-    def __init__(self, before: Callable[[], None]) -> None:
-        super().__init__(os, "abort")
-        self._before = before
-
-    def __call__(self) -> None:
-        try:
-            self._before()
-        finally:
-            self._plain()
+            self._plain(*args, **kwargs)
 
 
 class _RaiseSignal(_BuiltIn):

@@ -158,11 +158,8 @@ def _move_up() -> None:
 
 def _handled_natively() -> bool:
     """Report whether native code handles a fatal signal. A JVM does, for its null checks, which Linux can tell."""
-    try:
-        with io.open("/proc/self/status", "rb") as status:
-            caught = next(int(line.split()[1], 16) for line in status if line.startswith(b"SigCgt:"))
-    except (OSError, StopIteration):
-        caught = 0
+    status = _relay.read_file("/proc/self/status") or b""
+    caught = next((int(line.split()[1], 16) for line in status.splitlines() if line.startswith(b"SigCgt:")), 0)
     handlers = {each: signal.getsignal(each) for each in _CRASHES}
     return any(it is None or it == signal.SIG_DFL and caught >> (each - 1) & 1 for each, it in handlers.items())
 

@@ -104,17 +104,18 @@ def is_remote(variable: str) -> bool:
 
 def _is_offline() -> bool:
     """Report whether this network namespace is known to have no route beyond loopback."""
-    ipv4 = _read_lines("/proc/self/net/route")
-    if ipv4 is None or not all(line.startswith((b"Iface\t", b"lo\t")) for line in ipv4):
+    ipv4 = read_file("/proc/self/net/route")
+    if ipv4 is None or not all(line.startswith((b"Iface\t", b"lo\t")) for line in ipv4.splitlines()):
         return False
-    ipv6 = _read_lines("/proc/self/net/ipv6_route") or []  # missing without IPv6
-    return all(line.endswith(b" lo") for line in ipv6)
+    ipv6 = read_file("/proc/self/net/ipv6_route") or b""  # missing without IPv6
+    return all(line.endswith(b" lo") for line in ipv6.splitlines())
 
 
-def _read_lines(path: str) -> list[bytes] | None:
+def read_file(path: str) -> bytes | None:
+    """Return None if the file cannot be read. A test may have replaced open."""
     try:
         with io.FileIO(path) as file:
-            return file.read().splitlines()
+            return file.readall()
     except OSError:
         return None
 
