@@ -52,7 +52,11 @@ func leaveGrandchild(t *testing.T, bufferDir, script string) (end ChildEnd, rele
 func TestRunEndsBeforeSilentGrandchild(t *testing.T) {
 	dir := t.TempDir()
 	buffers := func() []ring.FileStatus { return ring.ListReadable([]string{dir}, "") }
+	token := filepath.Join(t.TempDir(), "token")
+	testutil.Must(t, os.WriteFile(token, []byte("secret"), 0o600))
+	t.Setenv("LOGBRAID_NATS_TOKEN_FILE", token)
 	end, release := leaveGrandchild(t, dir, "echo late")
+	testutil.Must(t, os.Remove(token)) // as a job does that has ended
 	testutil.Must(t, end.Err)
 	first := buffers()[0]
 	if _, err := os.Stat(sender.CrashPath(first.Path)); err == nil {

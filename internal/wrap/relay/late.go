@@ -6,6 +6,8 @@ import (
 	"log/slog"
 
 	"github.com/logbraid/logbraid/internal/base/private"
+	"github.com/logbraid/logbraid/internal/base/textfile"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/worker/output"
 )
@@ -18,6 +20,22 @@ type lateRun struct {
 	spec    spec
 	log     *slog.Logger
 	backend *inProcessBackend // only for its publisher; nil before the first record
+}
+
+// newLateRun reads the token and password files at once. After its command, a job may delete them, or reuse them for another log.
+// A master keeps its workers' files up to date.
+func newLateRun(sp spec, log *slog.Logger) *lateRun {
+	env := environment(sp.Env)
+	if natsconn.HasMaster(natsconn.Config{URLFile: env.get("LOGBRAID_NATS_URL_FILE")}) {
+		return &lateRun{spec: sp, log: log}
+	}
+	for _, name := range []string{"LOGBRAID_JOIN", "LOGBRAID_NATS_TOKEN", "LOGBRAID_NATS_PASSWORD"} {
+		if secret, err := textfile.Read(env.get(name + "_FILE")); err == nil {
+			env = env.with(name, secret).with(name+"_FILE", "")
+		}
+	}
+	sp.Env = env
+	return &lateRun{spec: sp, log: log}
 }
 
 func (l *lateRun) emit(line *encode.Line, attrs []slog.Attr) {
