@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -66,5 +67,18 @@ func TestKeepCompletesTheHandlersThatItCovers(t *testing.T) {
 		if got != c.want || o.HasRetention() != c.deletes || rc.keepIsUnused != (o.KeepFiles > 0) {
 			t.Errorf("%q with %q: got %+v, unused %v; want %+v", c.keep, c.query, o, rc.keepIsUnused, c.want)
 		}
+	}
+}
+
+func TestRetentionExplainsDeletionsInDiagnostics(t *testing.T) {
+	var out strings.Builder
+	log := slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl?rotate=1KiB&keep=1"}, Diagnostics: log})
+	r.enqueue(publisherWithRecords("w1", 100), 1, 100)
+	r.commitNext()
+	r.close() // waits for the deletions
+	const msg = "retention deleted a file"
+	if !strings.Contains(out.String(), msg) || strings.Contains(r.readAll(), msg) {
+		t.Errorf("got the diagnostics %q, want %q among them and not in the log", &out, msg)
 	}
 }
