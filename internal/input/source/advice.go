@@ -23,17 +23,7 @@ import (
 // foreign records, and those of runs that are in another log or have expired from this one.
 //
 // The manual's steps edit a user's stream LOGS. If LOGS has subjects other than logs.>, or a setting that stream delivery
-// refuses and NATS cannot change, such as memory storage, the user must replace it instead:
-//
-//  1. Stop the collector and everything that publishes to LOGS. Create the stream ANALYTICS with LOGS as its source, and
-//     wait until ANALYTICS has every message.
-//  2. Remove the source from ANALYTICS, and delete LOGS.
-//  3. Create LOGS on logs.> with "discard: new" and the metadata "made-by: logbraid", and with ANALYTICS as its source,
-//     filtered by logs.>. Remove the source when it has caught up.
-//  4. Start the collector once in stream delivery, and then in direct delivery.
-//  5. Give ANALYTICS the subjects logs.> and "no_ack: true". Give the other subjects to a stream that acknowledges, and start
-//     the publishers.
-//
+// refuses and NATS cannot change, such as memory storage, they replace it instead.
 // Either way, records that the collector had already reported as lost are only in ANALYTICS afterwards.
 
 const (
