@@ -64,6 +64,7 @@ class Model(logging.Handler):
 
     prints = False
     is_set_up = False
+    parent_console: int | None = None  # in a spawned child, the parent's console_level
 
     def set_up(self, level: int | str | None) -> None:
         if GIVES_HANDLER and not HAS_DIR:
@@ -84,15 +85,23 @@ class Model(logging.Handler):
         if GIVES_HANDLER or CHOICES["wrapped"] and record.levelno < self.lowest(logger):
             return
         if self.prints and not HAS_DIR:
-            if not any(is_console(each) and record.levelno >= each.level for each in others):
+            is_asked_for = record.levelno >= logging.getLevelName(CHOICES["level"] or "INFO")
+            is_printed = any(is_console(each) and record.levelno >= each.level for each in others)
+            if not is_printed and (is_asked_for or record.levelno >= (self.parent_console or logging.NOTSET)):
                 print("logbraid|" + record.getMessage(), file=sys.stderr)
         elif not others and record.levelno >= logging.WARNING:
             print("resort|" + record.getMessage(), file=sys.stderr)
 
     def lowest(self, logger: logging.Logger) -> int:
         """Return the level from which the log takes a logger's calls."""
-        is_alone = all(each is self for each in root.handlers)
+        is_alone = all(each is self for each in root.handlers) and self.parent_console is None
         return logger.getEffectiveLevel() or (logging.NOTSET if is_alone else logging.INFO)
+
+    def console_level(self) -> int | None:
+        """Return the lowest level that this process prints, or None if the program has no root handler."""
+        own = [each for each in root.handlers if each is not self]
+        levels = [each.level for each in own if is_console(each)] + [logging.NOTSET if self.prints else sys.maxsize]
+        return min(levels) if own else None
 
     @contextlib.contextmanager
     def hidden(self, hides: bool) -> Iterator[None]:
@@ -186,11 +195,12 @@ def work(process: str) -> None:
     call(logger, functions.error, logging.ERROR, f"@{process}.secret key=%s", "hunter2")
 
 
-def work_in_child(level: int) -> None:
+def work_in_child(level: int, console_level: int | None) -> None:
     if IS_TWIN and CHOICES["child"] == "spawn":  # which inherits the set-up and the levels
         if not model.is_set_up:
             model.set_up(level)
         root.setLevel(level)
+        model.parent_console = console_level
     work("child")
 
 
@@ -213,7 +223,8 @@ if __name__ == "__main__":
     start(configures=CHOICES["place"] == "main", sets_up=CHOICES["place"] != "top")
     work("main")
     if CHOICES["child"]:
-        child = multiprocessing.get_context(CHOICES["child"]).Process(target=work_in_child, args=[root.level])
+        inherited = [root.level, model.console_level() if IS_TWIN else None]
+        child = multiprocessing.get_context(CHOICES["child"]).Process(target=work_in_child, args=inherited)
         child.start()
         child.join()
         sys.exit(child.exitcode)
