@@ -2,7 +2,7 @@ package logdir
 
 // Retention's thresholds are fractions of the user's limit. Each constant is a divisor, so 25 stands for a twenty-fifth.
 //
-// The manual promises that the files exceed a size or an age by at most a tenth.
+// They are chosen so that under Keep the files usually exceed a size or an age by at most a tenth.
 
 // The tenth of a size is shared by highWaterDivisor and headroomDivisor.
 const (
