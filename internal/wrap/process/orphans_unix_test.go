@@ -3,28 +3,35 @@
 package process
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/delay"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// leaveGrandchild runs a command that prints one line, with a server that never answers. The command's child stays silent until
-// release is called, and then runs script.
-func leaveGrandchild(t *testing.T, bufferDir, script string) (end ChildEnd, release func()) {
+// leaveGrandchild runs a command that prints one line, with a server that never answers, unless env says otherwise. The
+// command's child stays silent until release is called, and then runs script.
+func leaveGrandchild(t *testing.T, bufferDir, script string, env ...string) (end ChildEnd, release func()) {
 	t.Helper()
 	server := testutil.Value(net.Listen("tcp", "127.0.0.1:0"))
 	stdin, hold, err := os.Pipe()
@@ -37,6 +44,8 @@ func leaveGrandchild(t *testing.T, bufferDir, script string) (end ChildEnd, rele
 	cmd.Stdin = stdin
 	cmd.Env = append(os.Environ(), "LOGBRAID_APP=test", "LOGBRAID_NATS_URL=nats://"+server.Addr().String(),
 		"LOGBRAID_BUFFER_DIR="+bufferDir, "LOGBRAID_CLOSE_TIMEOUT=50ms")
+	cmd.Env = append(cmd.Env, env...)
+	cmd.Env = cmd.Environ() // without duplicates
 	setNewGroup(cmd)
 	c := testutil.Value(start(cmd, relay.Options{}, startGroup, func(string) {}))
 	c.linger = 20 * time.Millisecond
@@ -69,6 +78,28 @@ func TestRunEndsBeforeSilentGrandchild(t *testing.T) {
 		all := buffers()
 		isLate := func(b ring.FileStatus) bool { return b.Info.Identity.Run != end.Output.Run && b.Stats.Pending == 1 }
 		return slices.ContainsFunc(all, isLate) && !slices.ContainsFunc(all, ring.FileStatus.InUse)
+	})
+}
+
+// The grandchild prints and exits long before its relay has connected again, and after the job has deleted its files.
+func TestLateOutputReachesDistantServer(t *testing.T) {
+	server := natsserver.Start(t, nil)
+	logs := t.TempDir()
+	cfg := collector.Config{NATS: natsconn.Config{URL: server.ClientURL()}, Dir: logs, ConsoleOut: io.Discard, ConsoleErr: io.Discard}
+	c := testutil.Value(collector.Start(t.Context(), cfg))
+	defer c.Close(context.Background())
+	proxy := testutil.Value(delay.Listen(server.Addr().String(), 300*time.Millisecond))
+	defer proxy.Close()
+	urlFile := filepath.Join(t.TempDir(), "url")
+	testutil.WriteFile(t, urlFile, "nats://"+proxy.Addr().String())
+
+	buffers := t.TempDir()
+	_, release := leaveGrandchild(t, buffers, "echo late", "LOGBRAID_NATS_URL=", "LOGBRAID_NATS_URL_FILE="+urlFile, "LOGBRAID_CLOSE_TIMEOUT=1m")
+	testutil.Must(t, os.Remove(urlFile))
+	release()
+	testutil.Until(t, "the late line in the log, and the end of its run", func() bool {
+		text, _ := os.ReadFile(filepath.Join(logs, "app.jsonl"))
+		return strings.Contains(string(text), `"msg":"late"`) && len(ring.ListReadable([]string{buffers}, "")) == 0
 	})
 }
 

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 
 	"github.com/logbraid/logbraid/internal/base/private"
-	"github.com/logbraid/logbraid/internal/base/textfile"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/worker/output"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
 // A lateRun logs what a command's descendants print after [Relay.Leave]. It begins with their first record. Until then the relay
@@ -17,30 +18,56 @@ import (
 //
 // The reading goroutine owns it until the output is closed.
 type lateRun struct {
-	spec    spec
-	log     *slog.Logger
-	backend *inProcessBackend // only for its publisher; nil before the first record
+	spec      spec
+	log       *slog.Logger
+	dir       *scratchDir
+	hasMaster bool
+	saved     map[string]string // the contents of the connectionFiles, by variable
+	backend   *inProcessBackend // only for its publisher; nil before the first record
 }
 
-// newLateRun reads the token and password files at once. After its command, a job may delete them, or reuse them for another log.
-// A master keeps its workers' files up to date.
-func newLateRun(sp spec, log *slog.Logger) *lateRun {
+// connectionFiles are the variables that name a file without which a publisher does not start.
+var connectionFiles = []string{
+	"LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL_FILE", "LOGBRAID_NATS_TOKEN_FILE", "LOGBRAID_NATS_PASSWORD_FILE",
+	"LOGBRAID_NATS_CREDS", "LOGBRAID_NATS_NKEY", "LOGBRAID_NATS_CERT", "LOGBRAID_NATS_KEY", "LOGBRAID_NATS_CA",
+}
+
+// newLateRun saves the connection's files, since a job may delete them after its command. A master keeps those of its workers.
+func newLateRun(sp spec, dir *scratchDir, log *slog.Logger) *lateRun {
 	env := environment(sp.Env)
-	if natsconn.HasMaster(natsconn.Config{URLFile: env.get("LOGBRAID_NATS_URL_FILE")}) {
-		return &lateRun{spec: sp, log: log}
+	l := &lateRun{spec: sp, log: log, dir: dir, saved: map[string]string{}}
+	l.hasMaster = natsconn.HasMaster(natsconn.Config{URLFile: env.get("LOGBRAID_NATS_URL_FILE")})
+	if l.hasMaster {
+		return l
 	}
-	for _, name := range []string{"LOGBRAID_JOIN", "LOGBRAID_NATS_TOKEN", "LOGBRAID_NATS_PASSWORD"} {
-		if secret, err := textfile.Read(env.get(name + "_FILE")); err == nil {
-			env = env.with(name, secret).with(name+"_FILE", "")
+	for _, name := range connectionFiles {
+		if text, err := os.ReadFile(env.get(name)); err == nil {
+			l.saved[name] = string(text)
 		}
 	}
-	sp.Env = env
-	return &lateRun{spec: sp, log: log}
+	return l
+}
+
+// startPublisher uses copies of the saved files only if the originals fail, because the originals may have been renewed.
+func (l *lateRun) startPublisher() (*publisher.Publisher, error) {
+	pub, err := newPublisher(l.spec, l.log)
+	if err == nil {
+		return pub, nil
+	}
+	sp := l.spec
+	for name, text := range l.saved {
+		path, err := l.dir.writeSecret("saved-"+name, text)
+		if err != nil {
+			return nil, err
+		}
+		sp.Env = environment(sp.Env).with(name, path)
+	}
+	return newPublisher(sp, l.log)
 }
 
 func (l *lateRun) emit(line *encode.Line, attrs []slog.Attr) {
 	if l.backend == nil {
-		pub, err := newPublisher(l.spec, l.log)
+		pub, err := l.startPublisher()
 		if err != nil { // the wrapper has exited, so there is no place to report that; the next record tries again
 			line.Free()
 			return
@@ -58,7 +85,7 @@ func (l *lateRun) close() {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	if b.crashFilePath != "" { // the next start delivers the buffer file
+	if l.hasMaster && b.crashFilePath != "" { // the next master delivers the buffer file
 		go b.cancelWhenDisconnected(ctx, cancel)
 	}
 	b.releaseRun(nil)
@@ -83,6 +110,6 @@ func (b *inProcessBackend) drainInto(late *lateRun) {
 	b.await(context.Background(), output.Forever)
 	_ = b.output.Close() // no caller is left
 	b.logUnreported(late.emit)
-	b.dir.remove()
 	late.close()
+	b.dir.remove()
 }
