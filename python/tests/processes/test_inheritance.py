@@ -59,3 +59,22 @@ def test_spawned_child_has_no_debug_calls_where_its_parent_has_none(script, hand
     """)
     assert done.stdout.split() == logged.split()
     assert [line.split()[-1] for line in done.stderr.splitlines() if " root: " in line] == printed.split()
+
+
+def test_spawned_child_prints_debug_calls_of_a_logger_with_its_own_level(script):
+    done = script("""
+        import logbraid, logging, multiprocessing
+
+        def work():
+            logging.getLogger("app.db").debug("asked for")
+            logging.getLogger("library").debug("for the file")
+
+        if __name__ == "__main__":
+            logging.basicConfig(level="DEBUG", filename="own.log")
+            logging.getLogger("app").setLevel("DEBUG")
+            logbraid.setup_logging()
+            child = multiprocessing.get_context("spawn").Process(target=work)
+            child.start()
+            child.join()
+    """)
+    assert "asked for" in done.stderr and "for the file" not in done.stderr
