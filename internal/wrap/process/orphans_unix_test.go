@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	natsd "github.com/nats-io/nats-server/v2/server"
+
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -24,6 +26,7 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/authority"
 	"github.com/logbraid/logbraid/tests/lib/delay"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -64,8 +67,13 @@ func TestRunEndsBeforeSilentGrandchild(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	testutil.Must(t, os.WriteFile(token, []byte("secret"), 0o600))
 	t.Setenv("LOGBRAID_NATS_TOKEN_FILE", token)
-	end, release := leaveGrandchild(t, dir, "echo late")
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	testutil.WriteFile(t, ca, authority.New(t, "test").PEM)
+	end, release := leaveGrandchild(t, dir, "echo late", "LOGBRAID_NATS_CA="+ca)
 	testutil.Must(t, os.Remove(token)) // as a job does that has ended
+	if runtime.GOOS == "linux" {
+		testutil.Must(t, os.Remove(ca))
+	}
 	testutil.Must(t, end.Err)
 	first := buffers()[0]
 	if _, err := os.Stat(sender.CrashPath(first.Path)); err == nil {
@@ -81,21 +89,26 @@ func TestRunEndsBeforeSilentGrandchild(t *testing.T) {
 	})
 }
 
-// The grandchild prints and exits long before its relay has connected again, and after the job has deleted its files.
+// The grandchild prints and exits long before its relay has connected again, and after the job has deleted one file, and reused another.
 func TestLateOutputReachesDistantServer(t *testing.T) {
-	server := natsserver.Start(t, nil)
+	server := natsserver.Start(t, func(o *natsd.Options) { o.Authorization = "secret" })
 	logs := t.TempDir()
-	cfg := collector.Config{NATS: natsconn.Config{URL: server.ClientURL()}, Dir: logs, ConsoleOut: io.Discard, ConsoleErr: io.Discard}
+	cfg := collector.Config{Dir: logs, ConsoleOut: io.Discard, ConsoleErr: io.Discard}
+	cfg.NATS = natsconn.Config{URL: server.ClientURL(), Token: "secret"}
 	c := testutil.Value(collector.Start(t.Context(), cfg))
 	defer c.Close(context.Background())
 	proxy := testutil.Value(delay.Listen(server.Addr().String(), 300*time.Millisecond))
 	defer proxy.Close()
 	urlFile := filepath.Join(t.TempDir(), "url")
 	testutil.WriteFile(t, urlFile, "nats://"+proxy.Addr().String())
+	tokenFile := filepath.Join(t.TempDir(), "token")
+	testutil.WriteFile(t, tokenFile, "secret")
 
 	buffers := t.TempDir()
-	_, release := leaveGrandchild(t, buffers, "echo late", "LOGBRAID_NATS_URL=", "LOGBRAID_NATS_URL_FILE="+urlFile, "LOGBRAID_CLOSE_TIMEOUT=1m")
+	_, release := leaveGrandchild(t, buffers, "echo late", "LOGBRAID_NATS_URL=", "LOGBRAID_NATS_URL_FILE="+urlFile,
+		"LOGBRAID_NATS_TOKEN_FILE="+tokenFile, "LOGBRAID_CLOSE_TIMEOUT=1m")
 	testutil.Must(t, os.Remove(urlFile))
+	testutil.WriteFile(t, tokenFile, "of another log")
 	release()
 	testutil.Until(t, "the late line in the log, and the end of its run", func() bool {
 		text, _ := os.ReadFile(filepath.Join(logs, "app.jsonl"))

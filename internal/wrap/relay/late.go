@@ -3,10 +3,13 @@ package relay
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/private"
+	"github.com/logbraid/logbraid/internal/base/textfile"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -20,47 +23,47 @@ import (
 type lateRun struct {
 	spec      spec
 	log       *slog.Logger
-	dir       *scratchDir
 	hasMaster bool
-	saved     map[string]string // the contents of the connectionFiles, by variable
-	backend   *inProcessBackend // only for its publisher; nil before the first record
+	keyFiles  map[string]*os.File // by the variable that names the file; open until the relay exits
+	backend   *inProcessBackend   // only for its publisher; nil before the first record
 }
 
-// connectionFiles are the variables that name a file without which a publisher does not start.
-var connectionFiles = []string{
-	"LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL_FILE", "LOGBRAID_NATS_TOKEN_FILE", "LOGBRAID_NATS_PASSWORD_FILE",
-	"LOGBRAID_NATS_CREDS", "LOGBRAID_NATS_NKEY", "LOGBRAID_NATS_CERT", "LOGBRAID_NATS_KEY", "LOGBRAID_NATS_CA",
-}
-
-// newLateRun saves the connection's files, since a job may delete them after its command. A master keeps those of its workers.
-func newLateRun(sp spec, dir *scratchDir, log *slog.Logger) *lateRun {
+// newLateRun keeps what the connection needs, without a copy on disk. After its command, a job may delete its files, or reuse
+// a token's file for another log. A master keeps its workers' files up to date.
+func newLateRun(sp spec, log *slog.Logger) *lateRun {
 	env := environment(sp.Env)
-	l := &lateRun{spec: sp, log: log, dir: dir, saved: map[string]string{}}
-	l.hasMaster = natsconn.HasMaster(natsconn.Config{URLFile: env.get("LOGBRAID_NATS_URL_FILE")})
-	if l.hasMaster {
-		return l
+	urlFile := env.get("LOGBRAID_NATS_URL_FILE")
+	if natsconn.HasMaster(natsconn.Config{URLFile: urlFile}) {
+		return &lateRun{spec: sp, log: log, hasMaster: true}
 	}
-	for _, name := range connectionFiles {
-		if text, err := os.ReadFile(env.get(name)); err == nil {
-			l.saved[name] = string(text)
+	if url, err := textfile.Read(urlFile); err == nil {
+		env = env.with("LOGBRAID_NATS_URL", url) // the file takes precedence while it exists
+	}
+	for _, name := range []string{"LOGBRAID_JOIN", "LOGBRAID_NATS_TOKEN", "LOGBRAID_NATS_PASSWORD"} {
+		if secret, err := textfile.Read(env.get(name + "_FILE")); err == nil {
+			env = env.with(name, secret).with(name+"_FILE", "")
 		}
 	}
-	return l
+	keyFiles := map[string]*os.File{}
+	for _, name := range []string{"LOGBRAID_NATS_CREDS", "LOGBRAID_NATS_NKEY", "LOGBRAID_NATS_CERT", "LOGBRAID_NATS_KEY", "LOGBRAID_NATS_CA"} {
+		if f, err := filesystem.Open(env.get(name)); err == nil {
+			keyFiles[name] = f
+		}
+	}
+	sp.Env = env
+	return &lateRun{spec: sp, log: log, keyFiles: keyFiles}
 }
 
-// startPublisher uses copies of the saved files only if the originals fail, because the originals may have been renewed.
+// startPublisher prefers the keys at their paths, because they may have been renewed. If that fails, it reads them through the
+// open descriptors, which on Linux works for a deleted file too.
 func (l *lateRun) startPublisher() (*publisher.Publisher, error) {
 	pub, err := newPublisher(l.spec, l.log)
 	if err == nil {
 		return pub, nil
 	}
 	sp := l.spec
-	for name, text := range l.saved {
-		path, err := l.dir.writeSecret("saved-"+name, text)
-		if err != nil {
-			return nil, err
-		}
-		sp.Env = environment(sp.Env).with(name, path)
+	for name, f := range l.keyFiles {
+		sp.Env = environment(sp.Env).with(name, fmt.Sprintf("/proc/self/fd/%d", f.Fd()))
 	}
 	return newPublisher(sp, l.log)
 }
@@ -110,6 +113,6 @@ func (b *inProcessBackend) drainInto(late *lateRun) {
 	b.await(context.Background(), output.Forever)
 	_ = b.output.Close() // no caller is left
 	b.logUnreported(late.emit)
-	late.close()
 	b.dir.remove()
+	late.close()
 }
