@@ -100,7 +100,7 @@ func TestLateOutputReachesDistantServer(t *testing.T) {
 	proxy := testutil.Value(delay.Listen(server.Addr().String(), 300*time.Millisecond))
 	defer proxy.Close()
 	urlFile := filepath.Join(t.TempDir(), "url")
-	testutil.WriteFile(t, urlFile, "nats://"+proxy.Addr().String())
+	testutil.WriteFile(t, urlFile, "nats://"+proxy.Addr().String()+"\nfurther lines may hold a certificate\n")
 	tokenFile := filepath.Join(t.TempDir(), "token")
 	testutil.WriteFile(t, tokenFile, "secret")
 

@@ -24,6 +24,7 @@ type lateRun struct {
 	spec      spec
 	log       *slog.Logger
 	hasMaster bool
+	joinFile  string              // spec has the token that this file held at the command's end
 	keyFiles  map[string]*os.File // by the variable that names the file; open until the relay exits
 	backend   *inProcessBackend   // only for its publisher; nil before the first record
 }
@@ -36,7 +37,8 @@ func newLateRun(sp spec, log *slog.Logger) *lateRun {
 	if natsconn.HasMaster(natsconn.Config{URLFile: urlFile}) {
 		return &lateRun{spec: sp, log: log, hasMaster: true}
 	}
-	if url, err := textfile.Read(urlFile); err == nil {
+	l := &lateRun{spec: sp, log: log, joinFile: env.get("LOGBRAID_JOIN_FILE"), keyFiles: map[string]*os.File{}}
+	if url, err := natsconn.ReadURLs(urlFile); err == nil {
 		env = env.with("LOGBRAID_NATS_URL", url) // the file takes precedence while it exists
 	}
 	for _, name := range []string{"LOGBRAID_JOIN", "LOGBRAID_NATS_TOKEN", "LOGBRAID_NATS_PASSWORD"} {
@@ -44,24 +46,35 @@ func newLateRun(sp spec, log *slog.Logger) *lateRun {
 			env = env.with(name, secret).with(name+"_FILE", "")
 		}
 	}
-	keyFiles := map[string]*os.File{}
 	for _, name := range []string{"LOGBRAID_NATS_CREDS", "LOGBRAID_NATS_NKEY", "LOGBRAID_NATS_CERT", "LOGBRAID_NATS_KEY", "LOGBRAID_NATS_CA"} {
 		if f, err := filesystem.Open(env.get(name)); err == nil {
-			keyFiles[name] = f
+			l.keyFiles[name] = f
 		}
 	}
-	sp.Env = env
-	return &lateRun{spec: sp, log: log, keyFiles: keyFiles}
+	l.spec.Env = env
+	return l
+}
+
+// currentEnv goes back to the join token's file if that is still for the same log and app, so that a new address or secret applies.
+func (l *lateRun) currentEnv() environment {
+	env := environment(l.spec.Env)
+	saved, _ := natsconn.JoinToken(natsconn.Config{Join: env.get("LOGBRAID_JOIN")})
+	current, ok := natsconn.JoinToken(natsconn.Config{JoinFile: l.joinFile})
+	if !ok || current.Fingerprint != saved.Fingerprint || current.App != saved.App {
+		return env
+	}
+	return env.with("LOGBRAID_JOIN", "").with("LOGBRAID_JOIN_FILE", l.joinFile)
 }
 
 // startPublisher prefers the keys at their paths, because they may have been renewed. If that fails, it reads them through the
 // open descriptors, which on Linux works for a deleted file too.
 func (l *lateRun) startPublisher() (*publisher.Publisher, error) {
-	pub, err := newPublisher(l.spec, l.log)
+	sp := l.spec
+	sp.Env = l.currentEnv()
+	pub, err := newPublisher(sp, l.log)
 	if err == nil {
 		return pub, nil
 	}
-	sp := l.spec
 	for name, f := range l.keyFiles {
 		sp.Env = environment(sp.Env).with(name, fmt.Sprintf("/proc/self/fd/%d", f.Fd()))
 	}
