@@ -17,7 +17,7 @@ import (
 )
 
 // ownServices are the services' names, by their row in the reference's table.
-var ownServices = map[string]string{"Go": "goexec", "Go without `exec`": "go", "Python": "script", "shell": "shell"}
+var ownServices = map[string]string{"Go": "goexec", "Go, no wrapper": "go", "Python": "script", "shell": "shell"}
 
 // These take the place of the work in the guide's programs. Each stays in its first task until a file in /fault says
 // how to fail. It removes the file, so that the restarted container is healthy.
