@@ -68,7 +68,7 @@ func (p *project) checkMemoryLimit() {
 	p.t.Helper()
 	const ballast = 32
 	more := guide(p.t).With("mem_limit: 1g").Text
-	p.shell(`sed -i '/^COMPOSE_FILE=/s/$/:docker-compose.override.yml/' .env`)
+	p.shell(`[ ! -e .env ] || sed -i '/^COMPOSE_FILE=/s/$/:docker-compose.override.yml/' .env`) // only Compose 1.29 has that file
 	for _, c := range []struct {
 		override string
 		wantMiB  int
