@@ -320,6 +320,9 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 			})
 			cfg := config(b)
 			cfg.Worker, cfg.BufferDir = earlier.Worker, dir
+			// Otherwise the start makes a single attempt of its own, which gives up just when this test calls Close.
+			// A drain that is stopped between that attempt and the next keeps the file, but does not warn.
+			cfg.Overflow = "shed"
 			publisher.SetDrainTimeout(&cfg, c.patience)
 			diagnostics := new(bytes.Buffer)
 			cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
