@@ -116,7 +116,8 @@ func (p pager) checkAlerts(want []string, page string) {
 		}
 		for _, m := range lines {
 			line, id := m[0], m[1]
-			if !ofExample.MatchString(line) || seen[id] { // the example's usual errors alert once
+			// The example's usual errors alert once. A removed replica may count as vanished before another one finds its buffer.
+			if (!ofExample.MatchString(line) || seen[id]) && !strings.Contains(line, "worker vanished") {
 				got = append(got, kind.FindString(line))
 			}
 			seen[id] = true
