@@ -25,6 +25,17 @@ func change(t *testing.T, path string, how func([]byte) []byte) {
 
 func flipBit(b []byte) []byte { b[len(b)/2] ^= 0x10; return b }
 
+// flipBitInPlace also suits a file whose collector is running, which would notice that change truncates the file.
+func flipBitInPlace(t *testing.T, path string, offset int64) {
+	t.Helper()
+	f := testutil.Value(os.OpenFile(path, os.O_RDWR, 0))
+	defer f.Close()
+	b := make([]byte, 1)
+	testutil.Value(f.ReadAt(b, offset))
+	b[0] ^= 0x10
+	testutil.Value(f.WriteAt(b, offset))
+}
+
 // A restarted collector detects damaged files, reports them, and resumes where it stopped. Only the damaged data is missing,
 // and the log is complete once the damage is undone.
 func TestFilesDamagedUnderLoad(t *testing.T) { harness.EachDelivery(t, filesDamaged) }
@@ -65,15 +76,14 @@ func filesDamaged(t *testing.T, delivery string) {
 	w.Log(100)
 	r.WaitWritten(w)
 	r.Collector.Kill()
-	committed := 0
-	undo := func(b []byte) []byte { b[committed-10] ^= 0x10; return b }
-	change(t, logs[0], func(b []byte) []byte { committed = len(b); return undo(b) })
+	inLastCommit := testutil.Value(os.Stat(logs[0])).Size() - 10
+	flipBitInPlace(t, logs[0], inLastCommit)
 	r.Collector.Restart()
 	w.Log(100)
 	r.Finish(w)
 	r.Collector.CatchUp()
 	harness.Until(t, "the collector to speak of the flipped bit", func() bool { return strings.Contains(r.Collector.Stderr(), "log file damaged") })
-	change(t, logs[0], undo)
+	flipBitInPlace(t, logs[0], inLastCommit)
 	r.Check()
 }
 
