@@ -81,7 +81,7 @@ func readSecret(path string) (string, error) {
 
 // readCA reads a file of certificates. It may be a connection file that Windows PowerShell has saved as UTF-16.
 func readCA(path string) (*x509.CertPool, error) {
-	text, err := textfile.Read(path)
+	text, err := readKeyFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -94,11 +94,11 @@ func readCA(path string) (*x509.CertPool, error) {
 
 // clientCertificate is nats.go's callback for the certificate that identifies the user.
 func (c config) clientCertificate() (tls.Certificate, error) {
-	cert, err := textfile.Read(c.Cert)
+	cert, err := readKeyFile(c.Cert)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := textfile.Read(c.Key)
+	key, err := readKeyFile(c.Key)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -107,7 +107,7 @@ func (c config) clientCertificate() (tls.Certificate, error) {
 
 // userJWT is nats.go's callback for the JWT in a credentials file.
 func (c config) userJWT() (string, error) {
-	text, err := textfile.Read(c.Creds)
+	text, err := readKeyFile(c.Creds)
 	if err != nil {
 		return "", err
 	}
@@ -131,7 +131,7 @@ func (c config) sign(nonce []byte) ([]byte, error) {
 }
 
 func readSeed(path string) (nkeys.KeyPair, error) {
-	text, err := textfile.Read(path)
+	text, err := readKeyFile(path)
 	if err != nil {
 		return nil, err
 	}

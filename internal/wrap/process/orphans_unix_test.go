@@ -36,6 +36,14 @@ import (
 // command's child stays silent until release is called, and then runs script.
 func leaveGrandchild(t *testing.T, bufferDir, script string, env ...string) (end ChildEnd, release func()) {
 	t.Helper()
+	return runLeaving(t, bufferDir, "echo early; "+grandchild(script), env...)
+}
+
+// grandchild returns a command that runs script in the background, once its standard input has ended.
+func grandchild(script string) string { return "exec 3<&0; (cat <&3; " + script + ") &" }
+
+func runLeaving(t *testing.T, bufferDir, command string, env ...string) (end ChildEnd, release func()) {
+	t.Helper()
 	server := testutil.Value(net.Listen("tcp", "127.0.0.1:0"))
 	stdin, hold, err := os.Pipe()
 	testutil.Must(t, err)
@@ -43,7 +51,7 @@ func leaveGrandchild(t *testing.T, bufferDir, script string, env ...string) (end
 		filesystem.CloseAll(stdin, hold)
 		server.Close()
 	})
-	cmd := exec.Command("sh", "-c", "echo early; exec 3<&0; (cat <&3; "+script+") &")
+	cmd := exec.Command("sh", "-c", command)
 	cmd.Stdin = stdin
 	cmd.Env = append(os.Environ(), "LOGBRAID_APP=test", "LOGBRAID_NATS_URL=nats://"+server.Addr().String(),
 		"LOGBRAID_BUFFER_DIR="+bufferDir, "LOGBRAID_CLOSE_TIMEOUT=50ms")
@@ -71,9 +79,7 @@ func TestRunEndsBeforeSilentGrandchild(t *testing.T) {
 	testutil.WriteFile(t, ca, authority.New(t, "test").PEM)
 	end, release := leaveGrandchild(t, dir, "echo late", "LOGBRAID_NATS_CA="+ca)
 	testutil.Must(t, os.Remove(token)) // as a job does that has ended
-	if runtime.GOOS == "linux" {
-		testutil.Must(t, os.Remove(ca))
-	}
+	testutil.Must(t, os.Remove(ca))
 	testutil.Must(t, end.Err)
 	first := buffers()[0]
 	if _, err := os.Stat(sender.CrashPath(first.Path)); err == nil {
@@ -82,11 +88,34 @@ func TestRunEndsBeforeSilentGrandchild(t *testing.T) {
 	testutil.Until(t, "the release of the run's buffer", func() bool { return !first.InUse() })
 
 	release()
+	awaitLateBuffer(t, dir, end)
+}
+
+func awaitLateBuffer(t *testing.T, dir string, end ChildEnd) {
+	t.Helper()
 	testutil.Until(t, "a closed run with the grandchild's line", func() bool {
-		all := buffers()
+		all := ring.ListReadable([]string{dir}, "")
 		isLate := func(b ring.FileStatus) bool { return b.Info.Identity.Run != end.Output.Run && b.Stats.Pending == 1 }
 		return slices.ContainsFunc(all, isLate) && !slices.ContainsFunc(all, ring.FileStatus.InUse)
 	})
+}
+
+func TestLateOutputSurvivesTheCommandsCleanUp(t *testing.T) {
+	for name, cleanUp := range map[string]string{
+		"deleted":     `rm "$TOKEN" "$CA"`,
+		"emptied":     `: >"$TOKEN"; : >"$CA"`,
+		"overwritten": `echo 0 >"$CA"`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			token := testutil.WriteFile(t, filepath.Join(t.TempDir(), "token"), "secret")
+			ca := testutil.WriteFile(t, filepath.Join(t.TempDir(), "ca.pem"), authority.New(t, "test").PEM)
+			end, release := runLeaving(t, dir, "echo early; "+cleanUp+"; "+grandchild("echo late"),
+				"TOKEN="+token, "LOGBRAID_NATS_TOKEN_FILE="+token, "CA="+ca, "LOGBRAID_NATS_CA="+ca)
+			release()
+			awaitLateBuffer(t, dir, end)
+		})
+	}
 }
 
 // The grandchild prints and exits long before its relay has connected again, and after the job has deleted one file, and reused another.

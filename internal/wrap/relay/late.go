@@ -3,11 +3,8 @@ package relay
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"os"
 
-	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/base/textfile"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
@@ -24,20 +21,21 @@ type lateRun struct {
 	spec      spec
 	log       *slog.Logger
 	hasMaster bool
-	joinFile  string              // spec has the token that this file held at the command's end
-	keyFiles  map[string]*os.File // by the variable that names the file; open until the relay exits
-	backend   *inProcessBackend   // only for its publisher; nil before the first record
+	joinFile  string // spec has the token that this file held when newLateRun read it
+	keys      natsconn.SavedKeys
+	backend   *inProcessBackend // only for its publisher; nil before the first record
 }
 
-// newLateRun keeps what the connection needs, without a copy on disk. After its command, a job may delete its files, or reuse
-// a token's file for another log. A master keeps its workers' files up to date.
-func newLateRun(sp spec, log *slog.Logger) *lateRun {
+// newLateRun keeps what the connection needs, without a copy on disk. A job may delete its files, or reuse a token's file for
+// another log. A master keeps its workers' files up to date. ok is false if the files do not permit a connection now.
+func newLateRun(sp spec, log *slog.Logger) (_ *lateRun, ok bool) {
 	env := environment(sp.Env)
 	urlFile := env.get("LOGBRAID_NATS_URL_FILE")
 	if natsconn.HasMaster(natsconn.Config{URLFile: urlFile}) {
-		return &lateRun{spec: sp, log: log, hasMaster: true}
+		return &lateRun{spec: sp, log: log, hasMaster: true}, true
 	}
-	l := &lateRun{spec: sp, log: log, joinFile: env.get("LOGBRAID_JOIN_FILE"), keyFiles: map[string]*os.File{}}
+	cfg, invalid := publisher.ConfigFromEnv(env)
+	l := &lateRun{spec: sp, log: log, joinFile: env.get("LOGBRAID_JOIN_FILE"), keys: natsconn.SaveKeys(cfg.NATS)}
 	if url, err := natsconn.ReadURLs(urlFile); err == nil {
 		env = env.with("LOGBRAID_NATS_URL", url) // the file takes precedence while it exists
 	}
@@ -46,13 +44,8 @@ func newLateRun(sp spec, log *slog.Logger) *lateRun {
 			env = env.with(name, secret).with(name+"_FILE", "")
 		}
 	}
-	for _, name := range []string{"LOGBRAID_NATS_CREDS", "LOGBRAID_NATS_NKEY", "LOGBRAID_NATS_CERT", "LOGBRAID_NATS_KEY", "LOGBRAID_NATS_CA"} {
-		if f, err := filesystem.Open(env.get(name)); err == nil {
-			l.keyFiles[name] = f
-		}
-	}
 	l.spec.Env = env
-	return l
+	return l, invalid == nil
 }
 
 // currentEnv goes back to the join token's file if that is still for the same log and app, so that a new address or secret applies.
@@ -66,18 +59,16 @@ func (l *lateRun) currentEnv() environment {
 	return env.with("LOGBRAID_JOIN", "").with("LOGBRAID_JOIN_FILE", l.joinFile)
 }
 
-// startPublisher prefers the keys at their paths, because they may have been renewed. If that fails, it reads them through the
-// open descriptors, which on Linux works for a deleted file too.
+// startPublisher prefers the keys at their paths, because they may have been renewed. If that fails, it uses the saved ones.
 func (l *lateRun) startPublisher() (*publisher.Publisher, error) {
 	sp := l.spec
 	sp.Env = l.currentEnv()
+	natsconn.UseKeys(nil)
 	pub, err := newPublisher(sp, l.log)
 	if err == nil {
 		return pub, nil
 	}
-	for name, f := range l.keyFiles {
-		sp.Env = environment(sp.Env).with(name, fmt.Sprintf("/proc/self/fd/%d", f.Fd()))
-	}
+	natsconn.UseKeys(l.keys)
 	return newPublisher(sp, l.log)
 }
 

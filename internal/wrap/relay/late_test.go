@@ -26,7 +26,7 @@ func TestLateRunFollowsOnlyItsOwnLogsToken(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "token")
 			testutil.WriteFile(t, file, first)
-			late := newLateRun(spec{Env: []string{"LOGBRAID_JOIN_FILE=" + file}}, nil)
+			late, _ := newLateRun(spec{Env: []string{"LOGBRAID_JOIN_FILE=" + file}}, nil)
 			testutil.Must(t, os.Remove(file))
 			if c.inFile != "" {
 				testutil.WriteFile(t, file, c.inFile)
