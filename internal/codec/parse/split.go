@@ -109,7 +109,16 @@ func (s *Splitter) emitLine(line []byte, emit func(line []byte, part int)) {
 // collapseRedraws removes all but the last state of each progress bar from a line, which it may overwrite. The remaining states are
 // separated by a carriage return, or by an erasure.
 func collapseRedraws(raw []byte) []byte {
-	line := simplifyCommands(raw)
+	line, firstCommand := simplifyCommands(raw)
+	if firstCommand < 0 {
+		return keepLastStates(line)
+	}
+	head := bytes.ReplaceAll(line[:firstCommand], []byte(eraseRest), nil) // a copy, since line is overwritten
+	return unindentLogLine(keepLastStates(line), bytes.TrimRight(head, "\r"))
+}
+
+// keepLastStates is collapseRedraws for a line whose commands are simplified.
+func keepLastStates(line []byte) []byte {
 	kept := line[:0]
 	last := 0         // where the last state that was kept begins
 	separator := "\r" // before the next one
@@ -135,7 +144,7 @@ func collapseRedraws(raw []byte) []byte {
 		}
 		kept, separator = append(kept, state...), "\r"
 	}
-	return unindentLogLine(kept, raw)
+	return kept
 }
 
 // isRedrawOf reports whether state is the next state of the progress bar prev. Either they differ only in a spinner, or prev

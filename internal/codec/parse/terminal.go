@@ -2,6 +2,7 @@ package parse
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/guard"
@@ -18,26 +19,29 @@ const (
 // commandAfterEscape matches a control sequence (CSI) or an operating system command (OSC), without its first byte.
 const commandAfterEscape = `(?:\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*(?:\a|\x1b\\))`
 
-var (
-	commandPattern = lazyregexp.New("\x1b(?:" + colourAfterEscape + "|" + commandAfterEscape + ")")
-	leadingColours = lazyregexp.New("^(?:\r|\x1b" + colourAfterEscape + ")*")
-)
+var commandPattern = lazyregexp.New("\x1b(?:" + colourAfterEscape + "|" + commandAfterEscape + ")")
 
 // simplifyCommands returns line with the plainForm of each escape sequence that commandPattern matches. A movement of the cursor
 // separates words, but never indents a line, which would then continue the record before it.
-func simplifyCommands(line []byte) []byte {
+//
+// firstCommand is the offset in simple of the first sequence that is not a colour, or -1.
+func simplifyCommands(line []byte) (simple []byte, firstCommand int) {
 	if bytes.IndexByte(line, 0x1b) < 0 {
-		return line
+		return line, -1
 	}
-	simple, afterWord := make([]byte, 0, len(line)), false
+	simple, firstCommand = make([]byte, 0, len(line)), -1
+	afterWord := false
 	for {
 		start, end := findCommand(line)
 		if start < 0 {
-			return append(simple, line...)
+			return append(simple, line...), firstCommand
 		}
 		if text := line[:start]; len(text) > 0 {
 			simple = append(simple, text...)
 			afterWord = !hasSuffix(text, " ") && !hasSuffix(text, "\r")
+		}
+		if firstCommand < 0 && !isColour(line[start:end]) {
+			firstCommand = len(simple)
 		}
 		plain := plainForm(unsafeString(line[start:end]))
 		if plain != " " || afterWord {
@@ -85,19 +89,36 @@ func plainForm(command string) string {
 	return ""
 }
 
-// unindentLogLine returns text, which is what remains of the line raw. If a terminal command begins raw and text is a log line, the
-// result lacks its indentation: a line that is drawn in place of a status does not continue the record before it.
-func unindentLogLine(text, raw []byte) []byte {
-	unindented := trimIndent(text)
-	if len(unindented) == len(text) || !hasPrefix(raw[len(leadingColours.Find(raw)):], "\x1b") {
+// isColour reports whether an escape sequence only colours text. The usual ones need no pattern.
+func isColour(command []byte) bool {
+	return hasSuffix(command, "m") || string(command) == eraseRest || len(withoutColours(command)) == 0
+}
+
+// unindentLogLine returns text, which is what remains of a line in which a terminal command followed head. If head is empty apart
+// from envelopes, and a log line follows it, the result lacks that line's indentation: a line that is drawn in place of a status
+// does not continue the record before it.
+func unindentLogLine(text, head []byte) []byte {
+	rest, hasHead := bytes.CutPrefix(text, head)
+	unindented := bytes.TrimLeft(rest, "\r \t")
+	if !hasHead || len(unindented) == len(rest) {
 		return text
 	}
 	_ = guard.Run(func() { // after a panic, the indentation is kept
-		if endsRedraw(unindented) {
-			text = unindented
+		if hasOnlyEnvelopes(head) && endsRedraw(unindented) {
+			text = slices.Concat(head, unindented)
 		}
 	})
 	return text
+}
+
+// hasOnlyEnvelopes reports whether text is empty once its envelopes are removed.
+func hasOnlyEnvelopes(text []byte) bool {
+	for range maxSubpipelineDepth {
+		if _, inner, ok := unwrapEnvelope(text); ok {
+			text = inner
+		}
+	}
+	return len(text) == 0
 }
 
 // cutErased separates the text that a line has erased from a log line that was printed in its place. For any other line, after is

@@ -112,6 +112,26 @@ func TestIndentedErrorAfterACommandIsAnError(t *testing.T) {
 	checkMessages(t, "results:\n\x1b[31m\x1b[K    ERROR 3\x1b[0m\n", "info results:")
 }
 
+func TestEnvelopeDoesNotChangeWhatACommandSeparates(t *testing.T) {
+	const cri = "2026-12-22T10:00:02.123456789Z stdout F "
+	prefixes := []string{cri, "web-1  | ", "\x1b[36mweb-1  | \x1b[0m", "[rank0]:", cri + "[rank0]:"}
+	for _, command := range []string{"\x1b[2K", "\r\x1b[2K", "\x1b[0m\x1b[?25l", "\x1b[?25h\r\x1b[1A\x1b[2K"} {
+		for _, lines := range [][2]string{
+			{"working", command + "          \x1b[31mERROR\x1b[0m    disk full"},
+			{"ERROR: no cart", command + "    at total (cart.js:9)"},
+		} {
+			want := outline(parseFile(t, lines[0]+"\n"+lines[1]+"\n", noon, 7))
+			for _, prefix := range prefixes {
+				text := prefix + lines[0] + "\n" + prefix + lines[1] + "\n"
+				if got := outline(parseFile(t, text, noon, 7)); got != want {
+					t.Errorf("got %q for %q, want %q as without the prefix", got, text, want)
+				}
+			}
+		}
+	}
+	checkMessages(t, cri+"results:\n"+cri+"\x1b[31m\x1b[K    ERROR 3\x1b[0m\n", "info results:")
+}
+
 func TestLineThatErasesNothingStaysWhole(t *testing.T) {
 	checkMessages(t, "modem said\rERROR\n", "info modem said\rERROR")
 	quoting := strings.TrimSpace(errorEntry)
