@@ -74,11 +74,11 @@ type limitation struct{ scope, reason string }
 
 var (
 	noParent     = limitation{reason: "Only a process's parent sees its exit status, its signal and an out-of-memory kill."}
-	scriptMaster = limitation{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
-		"and the verdict is `unknown`"}
+	scriptMaster = limitation{"Python with `dir=`", "one helper process is both master and relay. If that process is killed, " +
+		"the script logs to stderr from then on, and the verdict is `unknown`"}
 	ownKill    = limitation{"a collector", "it cannot log what killed it. `errors` reports that its job died, without the signal"}
 	wrappedJob = limitation{"a Go master under a wrapper", "the job has the status of the process, and is never listed as `died`"}
-	sentJob    = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` shows its exit and `jobs` does not"}
+	sentJob    = limitation{"a Go master that sends to another server", "it has no job of its own, so `errors` shows its exit and `jobs` does not"}
 )
 
 var entries = []entry{
