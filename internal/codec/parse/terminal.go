@@ -58,8 +58,8 @@ func simplifyCommands(line []byte) (simple []byte, firstCommand int) {
 func findCommand(line []byte) (start, end int) {
 	text, command, _ := bytes.Cut(line, []byte("\x1b"))
 	if hasPrefix(command, "[") {
-		rest, isColour := bytes.CutPrefix(bytes.TrimLeft(command[1:], "0123456789;"), []byte("m"))
-		if isColour && !hasPrefix(rest, "\x0f") && !hasPrefix(rest, `\`) { // either may be a part of the match
+		rest, isPlainColour := bytes.CutPrefix(bytes.TrimLeft(command[1:], "0123456789;"), []byte("m"))
+		if isPlainColour && !hasPrefix(rest, "\x0f") && !hasPrefix(rest, `\`) { // either may be a part of the match
 			return len(text), len(line) - len(rest)
 		}
 	}
@@ -105,7 +105,8 @@ func unindentLogLine(text, head []byte) []byte {
 	}
 	_ = guard.Run(func() { // after a panic, the indentation is kept
 		if hasOnlyEnvelopes(head) && endsRedraw(unindented) {
-			text = slices.Concat(head, unindented)
+			erasureLen := bytes.LastIndexByte(rest[:len(rest)-len(unindented)], '\r') + 1 // it may separate head from the log line
+			text = slices.Concat(head, rest[:erasureLen], unindented)
 		}
 	})
 	return text
@@ -114,9 +115,11 @@ func unindentLogLine(text, head []byte) []byte {
 // hasOnlyEnvelopes reports whether text is empty once its envelopes are removed.
 func hasOnlyEnvelopes(text []byte) bool {
 	for range maxSubpipelineDepth {
-		if _, inner, ok := unwrapEnvelope(text); ok {
-			text = inner
+		_, inner, ok := unwrapEnvelope(text)
+		if !ok {
+			break
 		}
+		text = inner
 	}
 	return len(text) == 0
 }

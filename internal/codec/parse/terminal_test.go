@@ -132,6 +132,12 @@ func TestEnvelopeDoesNotChangeWhatACommandSeparates(t *testing.T) {
 	checkMessages(t, cri+"results:\n"+cri+"\x1b[31m\x1b[K    ERROR 3\x1b[0m\n", "info results:")
 }
 
+func TestErasureAfterAnEnvelopeStillEndsTheStatus(t *testing.T) {
+	const cri = "2026-12-22T10:00:02.123456789Z stdout "
+	checkMessages(t, cri+"P working\n"+cri+"F \r\x1b[2KERROR: disk full\n", "info working", "error ERROR: disk full")
+	checkMessages(t, "loading |\r\x1b[2KERROR: disk full\n", "info loading |", "error ERROR: disk full")
+}
+
 func TestLineThatErasesNothingStaysWhole(t *testing.T) {
 	checkMessages(t, "modem said\rERROR\n", "info modem said\rERROR")
 	quoting := strings.TrimSpace(errorEntry)
