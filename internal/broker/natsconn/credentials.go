@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/textfile"
 )
 
-// Credentials are read on each connection attempt and never cached, so one that is rotated on disk takes effect at the next
-// reconnect. An unreadable file yields an empty credential. The server refuses that, which triggers another attempt.
+// Credentials are read on each connection attempt, so one that is rotated on disk takes effect at the next reconnect. [UseKeys]
+// is the exception. An unreadable file yields an empty credential. The server refuses that, which triggers another attempt.
 
 // hasCredentials reports whether anything is set by which a server could identify the user.
 func (c config) hasCredentials() bool {

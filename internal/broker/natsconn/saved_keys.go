@@ -14,6 +14,9 @@ func SaveKeys(cfg Config) SavedKeys {
 	saved := SavedKeys{}
 	for _, c := range []Config{cfg, WithAbsolutePaths(cfg)} { // validation uses the first form, and a connection the second
 		for _, path := range []string{c.Creds, c.NKey, c.Cert, c.Key, c.CA} {
+			if path == "" || saved[path] != "" {
+				continue
+			}
 			if text, err := textfile.Read(path); err == nil {
 				saved[path] = text
 			}

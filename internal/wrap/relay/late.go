@@ -26,8 +26,8 @@ type lateRun struct {
 	backend   *inProcessBackend // only for its publisher; nil before the first record
 }
 
-// newLateRun keeps what the connection needs, without a copy on disk. A job may delete its files, or reuse a token's file for
-// another log. A master keeps its workers' files up to date. ok is false if the files do not permit a connection now.
+// newLateRun keeps what the connection needs, without a copy on disk. A job may delete its files, or after its command reuse a
+// token's file for another log. A master keeps its workers' files up to date. ok is false if the settings fail validation now.
 func newLateRun(sp spec, log *slog.Logger) (_ *lateRun, ok bool) {
 	env := environment(sp.Env)
 	urlFile := env.get("LOGBRAID_NATS_URL_FILE")
