@@ -38,10 +38,13 @@ func CheckAgainstSlog(t *testing.T, setup Setup, rules map[string]Rule) {
 		if len(places) == 0 {
 			continue
 		}
-		if limit := c.documentedLimit(rule); limit != "" && strings.Contains(limits, limit) {
-			excused[limit]++
-		} else {
+		switch limit := c.documentedLimit(rule); {
+		case limit == "":
 			leaked = append(leaked, fmt.Sprint(c, " in ", places))
+		case strings.Contains(limits, limit):
+			excused[limit]++
+		default:
+			t.Fatalf("%v is shown, and the list of limits in redaction.md lacks the words %q", c, limit)
 		}
 	}
 	t.Logf("slog hides %d of %d cells; documented leaks: %v", hiddenBySlog, len(setup.Cells()), excused)
@@ -94,7 +97,7 @@ func (c Cell) documentedLimit(rule Rule) string {
 	case c.way == "Lines" && slices.ContainsFunc(strings.Split(c.text(), "\n"), showsText):
 		return "spans lines"
 	case masksURLs && showsText(strings.Replace(c.text(), ":pw@", ":xxxxx@", 1)):
-		return "needs a URL's password"
+		return "includes a URL's password"
 	}
 	return ""
 }
