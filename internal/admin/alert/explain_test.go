@@ -40,8 +40,6 @@ func (s *scene) wantExplained(after time.Duration, patterns ...string) {
 
 func TestDecisionsAreExplained(t *testing.T) {
 	const (
-		betweenTicks = time.Second / 2 // so that no tick reads a part of a scene's records
-
 		started = "below the alert level.* alert_level=warn"
 		burst   = "held back.*a burst makes one message"
 		sent    = `alerts were sent" alerts=\[[0-9a-f]{6}\] still_due=0`
