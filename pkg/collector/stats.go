@@ -73,6 +73,19 @@ type Stats struct {
 	Handlers []HandlerStats `json:"handlers"` // the files and consoles of Config.Handlers, its exporters, then Extra
 	Log      LogStats       `json:"log"`
 	Alerts   AlertStats     `json:"alerts,omitzero"` // zero without LOGBRAID_ALERT
+
+	// Incidents lists the surges and crash loops that have not ended, oldest first. It is empty without LOGBRAID_ALERT.
+	Incidents []Incident `json:"incidents,omitempty"`
+}
+
+// An Incident is a surge of an error group, or a crash loop of an app. It does not make the collector unhealthy.
+type Incident struct {
+	Kind   string    `json:"kind"` // "surge" or "crash loop"
+	App    string    `json:"app"`
+	Group  string    `json:"group"` // the ID of its error group
+	Since  time.Time `json:"since"`
+	Hourly uint64    `json:"hourly,omitempty"` // the records an hour with which a surge began
+	Deaths int       `json:"deaths,omitempty"` // the deaths of a crash loop so far
 }
 
 // AlertStats describes the target of alerts since the start. A target that fails does not make the collector unhealthy.

@@ -8,6 +8,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
+func TestMergeKeepsTheIncidentsOfEachCollector(t *testing.T) {
+	first := NewReport(collector.Stats{Incidents: []collector.Incident{{App: "shop"}}})
+	second := NewReport(collector.Stats{Incidents: []collector.Incident{{App: "mail"}}})
+	if got := Merge([]Report{first, second}).Incidents; len(got) != 2 {
+		t.Errorf("got the incidents %+v, want both", got)
+	}
+}
+
 func TestHeadlineShowsTheFailingTargetOfAnyCollector(t *testing.T) {
 	working := NewReport(collector.Stats{Connected: true, Active: 1, Verdict: verdict.Of()})
 	failing := working
