@@ -160,6 +160,15 @@ func (o *Gate) tryPutLocked(level record.Level, body []byte, reason ring.DropRea
 	return true, err
 }
 
+// CountDrop counts a record that was dropped before there was a buffer. It is reported like one that found the buffer full.
+func (o *Gate) CountDrop(level record.Level) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if _, err := o.ring.CountDrop(level, ring.DropFull); err == nil {
+		o.dropping.Store(true)
+	}
+}
+
 // OnProgress is called when records were released.
 func (o *Gate) OnProgress() {
 	o.backlog.tighten()
