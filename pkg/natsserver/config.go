@@ -72,6 +72,9 @@ type Config struct {
 	Name string
 	// InProcess is a NATS server in this process, a *server.Server. URL and URLFile are then not used.
 	InProcess nats.InProcessConnProvider
+
+	//lint:ignore U1000 private.Of reaches it
+	privateConfig
 }
 
 // Configured reports whether there is a server to connect to.

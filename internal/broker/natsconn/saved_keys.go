@@ -1,17 +1,14 @@
 package natsconn
 
 import (
-	"sync/atomic"
-
+	"github.com/logbraid/logbraid/internal/base/private"
 	"github.com/logbraid/logbraid/internal/base/textfile"
 )
 
-// SavedKeys holds the text of key and certificate files, by path. It is for a process that connects after they may have been deleted.
-type SavedKeys map[string]string
-
-// SaveKeys reads the files of cfg that have no setting for their content. It omits those that are unreadable.
-func SaveKeys(cfg Config) SavedKeys {
-	saved := SavedKeys{}
+// WithSavedKeys reads the key and certificate files of cfg now, for a connection that is made after they may have been deleted.
+// The result uses that text in place of each file that was readable.
+func WithSavedKeys(cfg Config) Config {
+	saved := map[string]string{}
 	for _, c := range []Config{cfg, WithAbsolutePaths(cfg)} { // validation uses the first form, and a connection the second
 		for _, path := range []string{c.Creds, c.NKey, c.Cert, c.Key, c.CA} {
 			if path == "" || saved[path] != "" {
@@ -22,20 +19,14 @@ func SaveKeys(cfg Config) SavedKeys {
 			}
 		}
 	}
-	return saved
+	private.Of(&cfg).SavedKeys = &saved
+	return cfg
 }
 
-var keysInUse atomic.Pointer[SavedKeys]
-
-// UseKeys makes all connections of this process read saved in place of the files. With nil, they read the files again.
-func UseKeys(saved SavedKeys) { keysInUse.Store(&saved) }
-
 // readKeyFile returns the text of a file with a key or a certificate.
-func readKeyFile(path string) (string, error) {
-	if saved := keysInUse.Load(); saved != nil {
-		if text, ok := (*saved)[path]; ok {
-			return text, nil
-		}
+func (c config) readKeyFile(path string) (string, error) {
+	if saved := private.Of(&c.Config).SavedKeys; saved != nil && (*saved)[path] != "" {
+		return (*saved)[path], nil
 	}
 	return textfile.Read(path)
 }

@@ -2,7 +2,9 @@ package natsconn
 
 import (
 	"crypto/tls"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -28,18 +30,18 @@ func TestSavedKeysReplaceDeletedFiles(t *testing.T) {
 	for path, text := range files {
 		testutil.WriteFile(t, path, text)
 	}
-	saved := SaveKeys(cfg)
+	saved := WithSavedKeys(cfg)
 	for path := range files {
 		testutil.Must(t, os.Remove(path))
 	}
 
-	UseKeys(saved)
-	defer UseKeys(nil)
-	testutil.Must(t, Problems(cfg).Err())
-	connect(t, WithAbsolutePaths(cfg))
+	testutil.Must(t, Problems(saved).Err())
+	connect(t, WithAbsolutePaths(saved))
 
-	UseKeys(nil)
 	if Problems(cfg).Err() == nil {
-		t.Error("the deleted files still pass validation after UseKeys(nil)")
+		t.Error("the deleted files pass validation in a configuration that has not saved them")
+	}
+	if printed := fmt.Sprintf("%+v", saved); strings.Contains(printed, files[cfg.NKey]) {
+		t.Errorf("the printed configuration shows the seed: %s", printed)
 	}
 }

@@ -118,6 +118,38 @@ func TestLateOutputSurvivesTheCommandsCleanUp(t *testing.T) {
 	}
 }
 
+// startCollector returns a server's URL, and a function that reports whether its log has the grandchild's line.
+func startCollector(t *testing.T) (url string, hasLateLine func() bool) {
+	url = natsserver.Start(t, func(*natsd.Options) {}).ClientURL()
+	logs := t.TempDir()
+	cfg := collector.Config{Dir: logs, NATS: natsconn.Config{URL: url}, ConsoleOut: io.Discard, ConsoleErr: io.Discard}
+	c := testutil.Value(collector.Start(t.Context(), cfg))
+	t.Cleanup(func() { c.Close(context.Background()) })
+	return url, func() bool {
+		text, _ := os.ReadFile(filepath.Join(logs, "app.jsonl"))
+		return strings.Contains(string(text), `"msg":"late"`)
+	}
+}
+
+func TestLateOutputNeedsNoFile(t *testing.T) {
+	for name, damage := range map[string]string{
+		"empty URL file":      `: >"$LOGBRAID_NATS_URL_FILE"`,
+		"no buffer directory": `rm -r "$LOGBRAID_BUFFER_DIR"; : >"$LOGBRAID_BUFFER_DIR"`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			url, hasLateLine := startCollector(t)
+			urlFile := testutil.WriteFile(t, filepath.Join(t.TempDir(), "url"), url)
+			buffers := filepath.Join(t.TempDir(), "buffers")
+			_, release := leaveGrandchild(t, buffers, damage+"; echo late",
+				"LOGBRAID_NATS_URL=", "LOGBRAID_NATS_URL_FILE="+urlFile, "LOGBRAID_CLOSE_TIMEOUT=1m")
+			release()
+			testutil.Until(t, "the late line in the log, and the end of its run", func() bool {
+				return hasLateLine() && len(ring.ListReadable([]string{buffers}, "")) == 0
+			})
+		})
+	}
+}
+
 // The grandchild prints and exits long before its relay has connected again, and after the job has deleted one file, and reused another.
 func TestLateOutputReachesDistantServer(t *testing.T) {
 	server := natsserver.Start(t, func(o *natsd.Options) { o.Authorization = "secret" })
