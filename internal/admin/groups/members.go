@@ -55,20 +55,28 @@ func (s *Set) noteIfSought(g *Group) {
 	}
 }
 
-// Sought returns the group with SoughtID, or else the one that has its records, or nil. An alert may name a group before further
-// records show that one of its words varies, which changes the ID.
-func (s *Set) Sought() *Group {
+// Sought returns the groups with SoughtID, newest first, or else those that have its records. An alert may name a group before
+// further records show that one of its words varies, which changes the ID. Several results are rare.
+func (s *Set) Sought() []*Group {
 	if s.sought == nil {
 		return nil
 	}
-	all := s.All()
-	if i := slices.IndexFunc(all, func(g *Group) bool { return g.ID == s.SoughtID }); i >= 0 {
-		return all[i]
+	if same := slices.DeleteFunc(s.All(), func(g *Group) bool { return g.ID != s.SoughtID }); len(same) > 0 {
+		return same
 	}
-	if wider := s.matchingGroups(s.sought); len(wider) > 0 {
-		return wider[0]
+	return s.matchingGroups(s.sought)
+}
+
+// Include adds a group that another Set has saved, whose records the log may no longer have. It adds no counts, and does not
+// turn a group of warnings into one of errors.
+func (s *Set) Include(saved Group) {
+	saved.words = normalize(saved.Text)
+	saved.Messages = nil
+	if found := s.findOrAdd(&saved); found.IsError() || !saved.IsError() {
+		for _, level := range saved.Levels() {
+			found.addLevel(level)
+		}
 	}
-	return nil
 }
 
 // UnknownIDError returns the error for an unknown group ID.

@@ -22,7 +22,7 @@ func TestIDOfOneMessageFindsItsWiderGroup(t *testing.T) {
 		for _, l := range lines {
 			s.Add(l)
 		}
-		if g := s.Sought(); g == nil || g.Count != uint64(len(lines)) {
+		if g := s.Sought(); len(g) != 1 || g[0].Count != uint64(len(lines)) {
 			t.Errorf("%s: got %+v, want the group of all records", alerted, g)
 		}
 		req, err := NarrowToGroup(t.Context(), log, reader.Request{}, s.SoughtID)

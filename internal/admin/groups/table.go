@@ -27,7 +27,7 @@ func Rows(list []Group, all bool, now time.Time) [][]string {
 			text.FormatTime(g.Last, now),
 			g.WorkerSummary(),
 			g.ID,
-			g.Description(),
+			g.Mark.Prefix(now) + g.Description(),
 		})
 		for _, line := range g.messageLines(messages) {
 			rows = append(rows, []string{"", "", "", "", "", "  " + line})

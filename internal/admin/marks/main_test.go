@@ -1,0 +1,9 @@
+package marks
+
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
+)
+
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }
