@@ -23,8 +23,6 @@ type LookupCollector struct {
 	extracted *DerivedFields // only the fields from the message, which a lookup can give or have in its key; may be nil
 	jobOf     TrailerJobResolver
 	heldBytes int
-
-	key, extendedLine []byte
 }
 
 // NewLookupCollector returns nil if d is nil, has no lookup, or has been filled.
@@ -36,59 +34,94 @@ func NewLookupCollector(d *DerivedFields, jobOf TrailerJobResolver) *LookupColle
 	if d.patterns != nil {
 		c.extracted = &DerivedFields{patterns: d.patterns}
 	}
-	for _, l := range d.lookups {
-		l.values = map[string][]string{}
-	}
+	c.reset()
 	return c
 }
 
-// Filter returns the filter for the records that Add needs.
-func (c *LookupCollector) Filter() (Filter, error) {
+func (c *LookupCollector) reset() {
+	c.heldBytes = 0
+	for _, l := range c.derived.lookups {
+		l.values = map[string][]string{}
+		l.inAnyJob = map[string][]bool{}
+		l.narrowed = false
+		l.hasValue = make([]bool, len(l.fields))
+	}
+}
+
+// WithValues returns f with the expression for the records that Add needs.
+func (c *LookupCollector) WithValues(f Filter) (_ Filter, err error) {
 	var conditions []string
 	for _, l := range c.derived.lookups {
 		conditions = append(conditions, convertAll(l.fields, func(name string) string { return Quote(name) + "=*" })...)
 	}
-	expr, err := ParseExpr(strings.Join(conditions, " or "), time.Time{})
-	return Filter{Derived: c.extracted, Expr: expr}, err
+	f.Derived = c.extracted
+	f.Expr, err = ParseExpr(strings.Join(conditions, " or "), time.Time{})
+	return f, err
 }
 
 // Add collects the values of a valid record. It fails if a key has two values for a field, or if there are too many keys.
-func (c *LookupCollector) Add(line []byte) error {
-	job := c.jobOf.OfLine(line)
+func (c *LookupCollector) Add(line []byte) error { return c.eachKey(line, c.addValues) }
+
+// A keyedRecord is a record that has the key of a lookup.
+type keyedRecord struct {
+	line     []byte // with the extracted fields
+	job      string
+	key      []byte
+	keyInJob []byte // key, followed by job
+}
+
+// eachKey calls visit for each lookup whose key a record has. It is safe for concurrent use.
+func (c *LookupCollector) eachKey(line []byte, visit func(*lookup, keyedRecord) error) error {
+	r := keyedRecord{line: line, job: c.jobOf.OfLine(line)}
 	if c.extracted != nil {
-		c.extendedLine = c.extracted.Append(c.extendedLine[:0], line)
-		line = c.extendedLine
+		r.line = c.extracted.Append(nil, line)
 	}
 	for _, l := range c.derived.lookups {
-		if err := c.addTo(l, job, line); err != nil {
+		key, ok := l.appendKey(make([]byte, 0, 64), r.line)
+		if !ok {
+			continue
+		}
+		r.key, r.keyInJob = key, append(key, r.job...)
+		if err := visit(l, r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *LookupCollector) addTo(l *lookup, job string, line []byte) error {
-	key, ok := l.appendKey(c.key[:0], []byte(job), line)
-	if !ok {
-		return nil
+// addKey makes room for the values of a record's key.
+func (c *LookupCollector) addKey(l *lookup, r keyedRecord) {
+	if l.values[string(r.keyInJob)] != nil {
+		return
 	}
-	c.key = key
-	values := l.values[string(key)]
+	keyInJob := string(r.keyInJob)
+	l.values[keyInJob] = make([]string, len(l.fields))
+	c.heldBytes += len(keyInJob)
+	if key := keyInJob[:len(r.key)]; l.inAnyJob[key] == nil {
+		l.inAnyJob[key] = make([]bool, len(l.fields))
+	}
+}
+
+func (c *LookupCollector) addValues(l *lookup, r keyedRecord) error {
 	for i, field := range l.fields {
-		value := jsonline.Search(line, field)
+		value := jsonline.Search(r.line, field)
 		if value == nil || string(value) == "null" {
 			continue
 		}
-		if values == nil {
-			values = make([]string, len(l.fields))
-			l.values[string(key)] = values
-			c.heldBytes += len(key)
+		l.hasValue[i] = true
+		if !l.narrowed {
+			c.addKey(l, r)
 		}
-		if values[i] == "" {
+		if has := l.inAnyJob[string(r.key)]; has != nil {
+			has[i] = true
+		}
+		switch values := l.values[string(r.keyInJob)]; {
+		case values == nil:
+		case values[i] == "":
 			values[i] = string(value)
 			c.heldBytes += len(value)
-		} else if values[i] != string(value) && !isSameValue([]byte(values[i]), value) {
-			return l.conflictError(job, line, field, values[i])
+		case values[i] != string(value) && !isSameValue([]byte(values[i]), value):
+			return l.conflictError(r.job, r.line, field, values[i])
 		}
 	}
 	return c.checkLimits(l)
@@ -127,7 +160,7 @@ func (c *LookupCollector) checkLimits(l *lookup) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("--lookup has more than %s; choose one job, or %s", what, c.derived.limitAdvice)
+	return fmt.Errorf("--lookup has more than %s; choose one job, filter by a field that is not looked up, or %s", what, c.derived.limitAdvice)
 }
 
 // Finish makes the lookups take effect, and returns a note for each field that they cannot give to any record.
@@ -135,19 +168,10 @@ func (c *LookupCollector) Finish() (notes []string) {
 	c.derived.jobOf = c.jobOf
 	for _, l := range c.derived.lookups {
 		for i, field := range l.fields {
-			if !l.hasValueOf(i) {
+			if !l.hasValue[i] {
 				notes = append(notes, fmt.Sprintf("--lookup found no record that has %q together with its key", field))
 			}
 		}
 	}
 	return notes
-}
-
-func (l *lookup) hasValueOf(field int) bool {
-	for _, values := range l.values {
-		if values[field] != "" {
-			return true
-		}
-	}
-	return false
 }

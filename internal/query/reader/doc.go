@@ -4,7 +4,7 @@
 //	source      the interface, with a package for each kind of source
 //	merge       several sources as one log
 //	follow      a reader's place in files that grow and rotate
-//	jobs        listing and selecting jobs
+//	jobs        listing and selecting jobs, and the job in which a run began
 //	hintsearch  the search that explains an empty result
 //
 // Its own files:

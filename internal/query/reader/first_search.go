@@ -2,6 +2,7 @@ package reader
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -26,28 +27,70 @@ func (l *Log) searchFirst(ctx context.Context, req Request) (s *firstSearch, err
 	if err != nil || !req.Filter.DependsOnOtherRecords() {
 		return s, err
 	}
-	jobOf := jobs.FastResolver(context.WithoutCancel(ctx), l.sources) // a PagingCache keeps the filter for further requests
-	s.req.MayOmitSeq = false                                          // a key may have the seq
-	if err := s.collectLookups(ctx, jobOf); err != nil {
+	origins := l.Origins(context.WithoutCancel(ctx)) // a PagingCache keeps the filter for further requests
+	s.req.MayOmitSeq = false                         // a key may have the seq
+	if len(req.Filter.RelatedFields) > 0 && req.Filter.NeedsLookups() {
+		req.Filter.Derived.WidenLookups() // the selected records are not known yet
+		if err := s.collectLookups(ctx, origins); err != nil {
+			return s, err
+		}
+	}
+	if err := s.collectRelatedValues(ctx, origins.OfLine); err != nil {
 		return s, err
 	}
-	return s, s.collectRelatedValues(ctx, jobOf.OfLine)
+	return s, s.collectLookups(ctx, origins)
 }
 
-func (s *firstSearch) collectLookups(ctx context.Context, jobOf filter.TrailerJobResolver) error {
-	lookups := filter.NewLookupCollector(s.req.Filter.Derived, jobOf)
+// collectLookups fills the lookups, unless they are filled.
+func (s *firstSearch) collectLookups(ctx context.Context, origins *jobs.Origins) error {
+	lookups := filter.NewLookupCollector(s.req.Filter.Derived, origins.Of)
 	if lookups == nil {
 		return nil
 	}
-	f, err := lookups.Filter()
+	wholeRuns, err := origins.Widen(ctx, Request{Selection: s.inJob(filter.Filter{})})
 	if err != nil {
 		return err
 	}
-	if err := s.collect(ctx, f, lookups.Add); err != nil {
+	earlierNotes := len(s.notes)
+	if err := s.collectLookupKeys(ctx, lookups, wholeRuns.Selection); err != nil {
 		return err
 	}
-	s.notes = slices.DeleteFunc(s.notes, func(note Result) bool { return note.OnFilter }) // that filter is not the user's
+	wholeRuns.Filter, err = lookups.WithValues(wholeRuns.Filter)
+	if err != nil {
+		return err
+	}
+	if err := s.collect(ctx, wholeRuns.Selection, lookups.Add); err != nil {
+		return err
+	}
+	added := slices.DeleteFunc(s.notes[earlierNotes:], func(note Result) bool { return note.OnFilter }) // not the user's filters
+	s.notes = s.notes[:earlierNotes+len(added)]
 	s.addHints(lookups.Finish()...)
+	s.req.Filter = lookups.WithoutLaterKeys(s.req.Filter)
+	return nil
+}
+
+// collectLookupKeys narrows the lookups to the keys of the records that the request may select. If those are too many, the lookups
+// keep every key that has a value, which may be fewer.
+func (s *firstSearch) collectLookupKeys(ctx context.Context, lookups *filter.LookupCollector, wholeRuns Selection) error {
+	selected := s.req.Selection
+	if selected.Filter.NeedsLookups() {
+		selected.Last = 0
+	}
+	selected.Filter = selected.Filter.WithoutLookups()
+	var candidates []Selection
+	if selected.Last > 0 || !selected.Filter.PassesAll() {
+		candidates = append(candidates, selected)
+	}
+	wholeRuns.Filter.Expr = s.req.Filter.TextOfEachKey()
+	if wholeRuns.Filter.Expr != nil && selected.ContextRecords == 0 {
+		candidates = append(candidates, wholeRuns)
+	}
+	for _, candidate := range candidates {
+		err := lookups.Narrow(func(add func(line []byte) error) error { return s.collect(ctx, candidate, add) })
+		if !errors.Is(err, filter.ErrTooManyKeys) {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -61,18 +104,21 @@ func (s *firstSearch) collectRelatedValues(ctx context.Context, jobOf filter.Job
 	}
 	s.related = filter.NewRelatedValues(matches, matches.JobOf)
 	matches.RelatedFields = nil
-	err := s.collect(ctx, matches, s.related.Add)
+	err := s.collect(ctx, s.inJob(matches), s.related.Add)
 	s.addHints(s.related.Notes()...)
 	s.req.Filter = s.related.Filter()
 	return err
 }
 
-// collect passes add the records of the request's job that pass f.
-func (s *firstSearch) collect(ctx context.Context, f filter.Filter, add func(line []byte) error) error {
-	req := Request{
-		Selection:   Selection{Filter: f, Job: s.req.Job, JobApps: s.req.JobApps},
-		ReadOptions: ReadOptions{Progress: s.req.Progress, Unordered: true},
-	}
+// inJob selects the records of the request's job that pass f.
+func (s *firstSearch) inJob(f filter.Filter) Selection {
+	return Selection{Filter: f, Job: s.req.Job, JobApps: s.req.JobApps}
+}
+
+// collect passes add the selected records.
+func (s *firstSearch) collect(ctx context.Context, selected Selection, add func(line []byte) error) error {
+	needsOrder := selected.Last != 0 || selected.ContextRecords > 0
+	req := Request{Selection: selected, ReadOptions: ReadOptions{Progress: s.req.Progress, Unordered: !needsOrder}}
 	return s.log.search(ctx, req, source.Sink{Skipped: new(source.SkipCounts), Show: func(f Result) error {
 		if f.Notice == "" {
 			return add(f.Line)
@@ -117,7 +163,10 @@ func (l *Log) walk(ctx context.Context, req Request, out source.Sink) error {
 			return show(f)
 		}
 	}
-	if err := l.search(ctx, first.req, out); err != nil || first.related == nil {
+	if err := l.search(ctx, first.req, out); err != nil {
+		return err
+	}
+	if err := source.ShowHints(show, req.Filter.OtherJobNotes()); err != nil || first.related == nil {
 		return err
 	}
 	return source.ShowHints(show, first.related.JobNotes())

@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -18,26 +20,42 @@ import (
 // A studyRecord is a record as the model sees it. A field that is missing has no entry.
 type studyRecord struct {
 	job    string
+	origin string // the job of its keys
 	fields map[string]string
+}
+
+// collect begins the job of a collector that runs no program.
+func (l *jobLog) collect(job string) {
+	l.log(job, layout.CollectorWorker, wire.MsgCollectorStarted, `,"command":"logbraid collect"`)
 }
 
 // writeStudies writes three jobs that reuse their trial numbers, with rotations at random places. A trial's parameters may come
 // before its results, after them, several times or never. If conflicting is set, some of them vary.
 func writeStudies(l *jobLog, random *rand.Rand, conflicting bool) (all []studyRecord) {
-	fromElsewhere := wire.NewRunID() // it names no job, so its records belong to the job that has the collector
+	var fromElsewhere []string // these runs name no job, so their records belong to the job that has the collector
+	origins := map[string]string{}
 	generation := 0
 	jobs := []string{jobA, jobB, jobC}
+	underMasters := random.IntN(3) == 0
 	for started, leader := range jobs {
-		l.lead(leader)
+		if underMasters {
+			l.lead(leader)
+			clear(origins)
+		} else {
+			l.collect(leader)
+		}
+		fromElsewhere = append(fromElsewhere[min(random.IntN(2), len(fromElsewhere)):], wire.NewRunID())
 		for range 40 {
 			r := studyRecord{job: leader, fields: map[string]string{"id": fmt.Sprint(len(all))}}
-			run := fromElsewhere
-			if random.IntN(3) > 0 {
+			run := testutil.OneOf(random, fromElsewhere...)
+			if underMasters && random.IntN(3) > 0 {
 				r.job = jobs[random.IntN(started+1)]
 				run = inJob(r.job)
 			}
+			origins[run] = cmp.Or(origins[run], r.job)
+			r.origin = origins[run]
 			study, trial := random.IntN(2), random.IntN(4)
-			parameter := 100*slices.Index(jobs, r.job) + 10*study + trial
+			parameter := 100*slices.Index(jobs, r.origin) + 10*study + trial
 			if conflicting && random.IntN(20) == 0 {
 				parameter++
 			}
@@ -66,23 +84,20 @@ func writeStudies(l *jobLog, random *rand.Rand, conflicting bool) (all []studyRe
 	return all
 }
 
-// lookUpInModel is "fast,slow by study,trial", by comparing each record with every other.
-func lookUpInModel(all []studyRecord) (rows [][3]string, conflict bool) {
-	for _, r := range all {
-		row := [3]string{r.fields["id"], r.fields["fast"], r.fields["slow"]}
-		hasKey := r.fields["study"] != "" && r.fields["trial"] != ""
-		for _, other := range all {
-			sameKey := other.fields["study"] == r.fields["study"] && other.fields["trial"] == r.fields["trial"]
-			for i, name := range []string{"fast", "slow"} {
-				if value := other.fields[name]; hasKey && sameKey && other.job == r.job && value != "" {
-					conflict = conflict || row[i+1] != "" && row[i+1] != value
-					row[i+1] = value
-				}
+// lookUpInModel is "fast,slow by study,trial" for one record, by comparing it with every other.
+func lookUpInModel(all []studyRecord, r studyRecord) (row [3]string, conflict bool) {
+	row = [3]string{r.fields["id"], r.fields["fast"], r.fields["slow"]}
+	hasKey := r.fields["study"] != "" && r.fields["trial"] != ""
+	for _, other := range all {
+		sameKey := other.fields["study"] == r.fields["study"] && other.fields["trial"] == r.fields["trial"]
+		for i, name := range []string{"fast", "slow"} {
+			if value := other.fields[name]; hasKey && sameKey && other.origin == r.origin && value != "" {
+				conflict = conflict || row[i+1] != "" && row[i+1] != value
+				row[i+1] = value
 			}
 		}
-		rows = append(rows, row)
 	}
-	return rows, conflict
+	return row, conflict
 }
 
 func TestLookupAgreesWithModel(t *testing.T) {
@@ -92,28 +107,50 @@ func TestLookupAgreesWithModel(t *testing.T) {
 		l := newJobLog(t)
 		all := writeStudies(l, random, round%4 == 0)
 		log := open(t, l.dir())
-		for _, job := range []string{"", jobB} {
-			inJob := slices.DeleteFunc(slices.Clone(all), func(r studyRecord) bool { return job != "" && r.job != job })
-			rows, conflict := lookUpInModel(inJob)
+		for _, job := range []string{"", jobA, jobB} {
 			for expression, passes := range map[string]func(row [3]string) bool{
 				"id=*":            func([3]string) bool { return true },
 				"id<60":           func(row [3]string) bool { return testutil.Value(strconv.Atoi(row[0])) < 60 }, // the other records still give their fields
 				"id=* not fast=*": func(row [3]string) bool { return row[1] == "" },
 				"zero=0":          func(row [3]string) bool { return row[1] != "" && row[2] != "" },
 			} {
+				var want [][3]string
+				var mustConflict, mayConflict bool
+				for _, r := range all {
+					row, conflict := lookUpInModel(all, r)
+					selected := (job == "" || r.job == job) && passes(row)
+					if selected {
+						want = append(want, row)
+					}
+					mustConflict = mustConflict || conflict && selected
+					mayConflict = mayConflict || conflict && (selected || !strings.HasPrefix(expression, "id<"))
+				}
 				spec := filter.Spec{Lookup: []string{"fast,slow by study,trial"}, Compute: []string{"zero=fast+slow"}, Filters: []string{expression}}
 				got, err := readLookedUp(t, log, job, spec)
-				want := slices.DeleteFunc(slices.Clone(rows), func(row [3]string) bool { return !passes(row) })
 				switch {
-				case conflict != (err != nil), conflict && !strings.Contains(err.Error(), "is both"):
-					t.Fatalf("seed %d, round %d, job %q: got error %v, want a conflict: %v", seed, round, job, err, conflict)
+				case err == nil && mustConflict, err != nil && !(mayConflict && strings.Contains(err.Error(), "is both")):
+					t.Fatalf("seed %d, round %d, job %q, filter %s: got error %v, want a conflict: %v", seed, round, job, expression, err, mustConflict)
 				case round%4 == 0 && expression == "zero=0": // the two parameters may have varied apart
-				case !conflict && !slices.Equal(got, want):
+				case err == nil && !slices.Equal(got, want):
 					t.Fatalf("seed %d, round %d, job %q, filter %s:\n got %v\nwant %v", seed, round, job, expression, got, want)
 				}
 			}
 		}
 	}
+}
+
+func TestLookupLeavesOutMatchLoggedAfterItsKeysWereCollected(t *testing.T) {
+	l := newJobLog(t)
+	l.lead(jobA)
+	run := inJob(jobA)
+	l.log(run, "w1", "started", `,"id":1,"fast":10`)
+	l.log(run, "w1", "started", `,"id":2,"fast":20`)
+	l.log(run, "w1", "done", `,"id":1`)
+	log := open(t, l.dir())
+	f := testutil.Value(filter.Spec{Lookup: []string{"fast by id"}, Filters: []string{"msg=done"}}.Parse(noon))
+	first := testutil.Value(log.searchFirst(t.Context(), Request{Selection: Selection{Filter: f}}))
+	l.log(run, "w1", "done", `,"id":2`)
+	wantRead(t, log, first.req, 4)
 }
 
 func readLookedUp(t *testing.T, log *Log, job string, spec filter.Spec) (rows [][3]string, err error) {

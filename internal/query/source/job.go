@@ -126,6 +126,10 @@ type RunRange struct {
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
 	Job   string `json:"job"`
+	// ByMaster means that Job is a master's, and not just one life of a collector.
+	ByMaster bool `json:"by_master,omitempty"`
+	// Origin is the job in which the run began, as far as only collectors have restarted since. Package jobs sets it.
+	Origin string `json:"-"`
 }
 
 // A JobTable has the ranges of each run.

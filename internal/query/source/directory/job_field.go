@@ -37,7 +37,8 @@ func (s Source) JobRanges(ctx context.Context) (source.JobTable, error) {
 	table := make(source.JobTable, len(tallies.ranges))
 	for run, ranges := range tallies.ranges {
 		for _, r := range ranges {
-			table[run] = append(table[run], source.RunRange{First: r.first, Last: r.last, Job: r.tally.Job})
+			byMaster := tallies.finder.lifecycles[r.tally.Job].App != ""
+			table[run] = append(table[run], source.RunRange{First: r.first, Last: r.last, Job: r.tally.Job, ByMaster: byMaster})
 		}
 	}
 	return table, nil

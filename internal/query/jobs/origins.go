@@ -1,0 +1,93 @@
+package jobs
+
+import (
+	"context"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/source"
+)
+
+// Origins gives each record the job that scopes its keys, such as the number of a trial. It is safe for concurrent use.
+//
+// A collector's restart begins a new job, but not a new search, so a run keeps the job in which it began. A master's job is a
+// program of its own: a worker that joins one master after another works for each in turn.
+type Origins struct {
+	ctx     context.Context
+	catalog Catalog
+	lookup  *jobLookup
+}
+
+// Origins returns the origins of the sources' runs. They read the index only for a run ID that names no job.
+func (c Catalog) Origins(ctx context.Context) *Origins {
+	return &Origins{ctx: ctx, catalog: c, lookup: newJobLookup(c.Sources)}
+}
+
+// setOrigins sets the origins in the ordered ranges of one run.
+func setOrigins(ranges []source.RunRange) {
+	for i, r := range ranges {
+		ranges[i].Origin = r.Job
+		if i > 0 && !r.ByMaster && !ranges[i-1].ByMaster {
+			ranges[i].Origin = ranges[i-1].Origin
+		}
+	}
+}
+
+// Of is a filter.TrailerJobResolver.
+func (o *Origins) Of(tail jsonline.Trailer) []byte {
+	if job := wire.JobOf(tail.Run); len(job) > 0 {
+		return job
+	}
+	return jsonline.UnsafeBytes(o.lookup.rangeOf(o.ctx, tail).Origin)
+}
+
+// OfLine is a filter.JobResolver.
+func (o *Origins) OfLine(line []byte) string {
+	tail, _ := jsonline.ScanTrailer(line)
+	return string(o.Of(tail))
+}
+
+// Widen returns a request for all records that share an origin with one of req's job. That is req itself, unless a run has
+// continued into that job or out of it.
+func (o *Origins) Widen(ctx context.Context, req source.Request) (source.Request, error) {
+	jobs, err := o.selectedJobs(ctx, req)
+	if err != nil || !slices.ContainsFunc(jobs, func(j source.Job) bool { return j.StartApp == "" }) {
+		return req, err
+	}
+	if err := o.lookup.rebuildIfChanged(ctx); err != nil {
+		return req, err
+	}
+	wanted := map[string]bool{"": true} // another program's file counts as the last job
+	for _, j := range jobs {
+		wanted[j.ID] = true
+	}
+	var crossing []string
+	for _, ranges := range *o.lookup.table.Load() {
+		for _, r := range ranges {
+			if wanted[r.Job] != wanted[r.Origin] {
+				crossing = append(crossing, r.Origin)
+			}
+		}
+	}
+	if len(crossing) == 0 {
+		return req, nil
+	}
+	for _, origin := range crossing {
+		wanted[origin] = true
+	}
+	req.Job = ""
+	req.Filter = req.Filter.WithMatch(func(line []byte) bool { return wanted[o.OfLine(line)] })
+	return req, nil
+}
+
+// selectedJobs returns the job that a request names in each source. It returns none if the request is for all jobs.
+func (o *Origins) selectedJobs(ctx context.Context, req source.Request) ([]source.Job, error) {
+	targets, err := o.catalog.Select(ctx, &req, false)
+	if err != nil || req.Job == "" {
+		return nil, err
+	}
+	return source.AskAll(ctx, indexed(targets), func(ctx context.Context, t source.Target) (source.Job, error) {
+		return t.Source.JobIndex().Job(ctx, t.Job(req))
+	})
+}
