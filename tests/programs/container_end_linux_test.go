@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -86,23 +87,56 @@ func TestOnlyTheCommandsLeftoversAreKilled(t *testing.T) {
 	}
 }
 
+var parentShell = []string{"sh", "-c", `"$@"; exit`, "sh"}
+
 func TestExecEndsLeftoversBeforeTheContainerOrJob(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	unshare := asFirstProcess(t)
 	const script = `mkfifo ready; sh -c 'trap "echo stopped; exit" TERM; : >ready; while :; do sleep 0.1; done' & cat ready`
-	shell := []string{"sh", "-c", `"$@"; exit`, "sh"}
 	for name, parents := range map[string][]string{
-		"first process":  nil,
-		"under a script": shell,
-		"service":        slices.Concat(shell, []string{"setsid"}),
-		"Slurm":          slices.Concat(shell, shell, []string{"env", "SLURM_JOB_ID=7"}),
+		"first process": nil,
+		"under an init": {"bash", "-c", `exec -a /sbin/docker-init sh -c '"$@"; exit' init "$@"`, "bash"},
+		"service":       slices.Concat(parentShell, []string{"env", "INVOCATION_ID=7", "setsid"}),
+		"Slurm":         slices.Concat(parentShell, parentShell, []string{"env", "SLURM_JOB_ID=7"}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := newJob(t)
 			j.startRemoteMaster()
 			j.program(slices.Concat(unshare, parents, j.logbraid("exec", "--", "sh", "-c", script))...).WaitOK()
 			harness.Until(t, "the record of its handler for TERM", func() bool { return len(j.log().with("stopped")) == 1 })
+		})
+	}
+}
+
+func TestBackgroundJobOutlivesExecInContainerThatGoesOn(t *testing.T) {
+	long.Costly(t)
+	unshare := asFirstProcess(t)
+	const thenWait = `"$@"; echo $? >ended; exec cat`
+	for name, start := range map[string]func(j *job, wrapper []string){
+		"entry point's script": func(j *job, wrapper []string) {
+			j.program(slices.Concat(unshare, []string{"sh", "-c", thenWait, "sh"}, wrapper)...)
+		},
+		"orphan after setsid": func(j *job, wrapper []string) {
+			j.program(slices.Concat(unshare, []string{"sh", "-c", thenWait, "sh", "env", "INVOCATION_ID=", "setsid"}, wrapper)...)
+		},
+		"docker exec": func(j *job, wrapper []string) {
+			container := j.program(append(unshare, "sh", "-c", "echo >started; exec cat")...)
+			harness.Until(j.T, "the container", func() bool { return j.exists("started") })
+			namespaces := strings.ReplaceAll("--pid=NS/pid_for_children --mount=NS/mnt", "NS", fmt.Sprintf("/proc/%d/ns", container.Pid()))
+			enter := append(strings.Fields(j.tool("nsenter")+" "+namespaces), "--wd="+j.dir)
+			j.program(slices.Concat([]string{"sh", "-c", thenWait, "sh"}, enter, wrapper)...)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newJob(t)
+			j.startRemoteMaster()
+			start(j, j.logbraid("exec", "--", "sh", "-c", "("+awaitGoFile+"echo survived) &"))
+			harness.Until(t, "the end of exec", func() bool { return j.read("ended") != "" })
+			j.equal("exit code", j.read("ended"), "0\n")
+			j.equal("warnings of ended processes", len(j.log().with("they were ended")), 0)
+			j.write("go", "")
+			j.await(1, "survived")
 		})
 	}
 }

@@ -33,9 +33,14 @@ type probeShell struct {
 	replies  chan struct{} // closed once the shell is reaped
 }
 
+// helperShell returns the command for a script of ours, which keeps no directory in use. The name is for ps.
+func helperShell(name, script string) *exec.Cmd {
+	return &exec.Cmd{Path: "/bin/sh", Args: []string{"sh", "-c", script, name}, Env: []string{}, Dir: "/"}
+}
+
 // startProbeShell starts a shell that notes its signals in received. It returns nil if that fails.
 func startProbeShell(ownGroup bool, received *signalTimes) *probeShell {
-	cmd := &exec.Cmd{Path: "/bin/sh", Args: []string{"sh", "-c", probeScript, probeName}, Env: []string{}, Dir: "/"}
+	cmd := helperShell(probeName, probeScript)
 	if ownGroup {
 		setNewGroup(cmd)
 	}
