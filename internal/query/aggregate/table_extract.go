@@ -1,0 +1,182 @@
+package aggregate
+
+import (
+	"encoding/json"
+	"hash/maphash"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A tableBatch does the costly part of a table, the parsing. It is a [reader.Batch]. Unlike an [extractor] it does not know the
+// fields beforehand, so it splits each record into all of them.
+type tableBatch struct {
+	table     *table
+	derived   *filter.DerivedFields
+	trailer   jsonline.TrailerScanner
+	readsEnds bool // a named field may be in a line's head or trailer
+
+	text    []byte // the lines, the names of nested fields, and the keys; everything below points into it
+	records []tableRecord
+	members []member
+}
+
+// A tableRecord is a record that counts in a table.
+type tableRecord struct {
+	line     []byte
+	keys     []byte   // a line for each row that it belongs to: the job and the key's values as JSON, with tabs between them
+	members  []member // the program's fields
+	origin   origin
+	isError  bool
+	namesJob bool           // the ID of its run has that of a job
+	death    *outcome.Death // nil unless it reports one
+}
+
+// A member is one field of a record. A nested field has a dotted name.
+type member struct{ name, raw []byte }
+
+// An origin holds the hashes of a record's app and run. They serve only a note, so a collision does no harm.
+type origin struct{ app, run uint32 }
+
+func newTableBatch(t *table, derived *filter.DerivedFields) *tableBatch {
+	return &tableBatch{table: t, derived: derived, readsEnds: slices.ContainsFunc(t.named, jsonline.IsReservedKey[string])}
+}
+
+// Flush adds the batch to the table.
+func (b *tableBatch) Flush() error {
+	for i := range b.records {
+		b.table.addRecord(&b.records[i])
+	}
+	b.text, b.records, b.members = b.text[:0], b.records[:0], b.members[:0]
+	return b.table.checkLimits()
+}
+
+// Add adds a line to the batch. It returns false if the line is invalid.
+func (b *tableBatch) Add(line []byte) (valid bool) {
+	start, first := len(b.text), len(b.members)
+	if b.derived != nil {
+		b.text = b.derived.Append(b.text, line)
+	} else {
+		b.text = append(b.text, line...)
+	}
+	line = b.text[start:]
+	head, valid := jsonline.ScanHead(line)
+	if !b.trailer.Scan(line) {
+		b.trailer = jsonline.TrailerScanner{}
+	}
+	if !valid || !b.split(line, head.RestOffset) {
+		return false
+	}
+	r := tableRecord{line: line, members: b.members[first:], isError: record.Level(head.Level) >= record.Error}
+	own := isOwn(&head, line)
+	if r.isError {
+		parsed, _ := record.Parse(line) // the line is valid
+		if death, ok := outcome.DeathOf(&parsed); ok {
+			r.death = &death
+		}
+		own = own || r.death != nil || outcome.IsUncaughtException(&parsed)
+	}
+	start = len(b.text)
+	switch {
+	case !own || b.table.readsRows():
+		b.addKey(b.trailer.Trailer, r.members)
+	case b.table.keepsAllOwn || record.Level(head.Level) >= record.Warn:
+		b.addKeysOfOwn(r.members)
+		r.members = nil
+	default:
+		return true
+	}
+	r.keys = b.text[start:]
+	r.namesJob = len(wire.JobOf(b.trailer.Run)) > 0
+	r.origin = origin{app: uint32(maphash.Bytes(b.table.seed, b.trailer.App)), run: uint32(maphash.Bytes(b.table.seed, b.trailer.Run))}
+	b.records = append(b.records, r)
+	return true
+}
+
+// split adds the members of a line whose head ends at an offset, and reports whether the line is valid.
+func (b *tableBatch) split(line []byte, headEnd int) bool {
+	fields, stop := jsonline.Scanner{Data: line, Offset: headEnd, Count: 1}, b.trailer.Start
+	if b.readsEnds {
+		fields, stop = jsonline.Scanner{Data: line}, -1
+	}
+	for fields.Offset != stop {
+		key, raw, ok := fields.Next()
+		if !ok {
+			return fields.IsWhole()
+		}
+		if !jsonline.IsReservedKey(key) || b.readsEnds && b.table.isNamed(key) {
+			b.addMember(jsonline.Unescape(key), raw)
+		}
+	}
+	return true
+}
+
+// addMember adds a field, or the fields within an object. The object itself is added only if the user has named it.
+func (b *tableBatch) addMember(name, raw []byte) {
+	if raw[0] != '{' || b.table.isNamed(name) {
+		b.members = append(b.members, member{name, raw})
+	}
+	if raw[0] != '{' {
+		return
+	}
+	for key, inner := range jsonline.Fields(raw) {
+		start := len(b.text)
+		b.text = append(append(append(b.text, name...), '.'), jsonline.Unescape(key)...)
+		b.addMember(b.text[start:], inner)
+	}
+}
+
+// addKey adds the key of a record's row to the text, unless the record lacks one of the key's fields.
+func (b *tableBatch) addKey(tail jsonline.Trailer, members []member) {
+	key := b.text
+	if job := b.table.jobOf(tail); len(job) > 0 {
+		key = jsonline.AppendQuoted(key, job)
+	} else {
+		key = appendCanonical(key, valueOf(members, wire.JobField)) // a row of an earlier query may have it
+	}
+	for _, name := range b.table.key {
+		raw := valueOf(members, name)
+		if raw == nil {
+			return
+		}
+		key = appendCanonical(append(key, '\t'), raw)
+	}
+	b.text = append(key, '\n')
+}
+
+// addKeysOfOwn is addKey for one of logbraid's records. The report of a death belongs to the run that has died, and to the row
+// of each task that was open.
+func (b *tableBatch) addKeysOfOwn(members []member) {
+	tail := b.trailer.Trailer
+	members = slices.Clip(members)
+	if run := valueOf(members, wire.DeadRunKey); run != nil {
+		members = append(members, member{[]byte("run"), run})
+		if dead := (jsonline.Trailer{Run: jsonline.Unquote(run), Seq: 1}); len(b.table.jobOf(dead)) > 0 {
+			tail = dead
+		}
+	}
+	b.addKey(tail, members)
+	var tasks []json.RawMessage
+	_ = json.Unmarshal(valueOf(members, "contexts"), &tasks) // most records have no such list
+	for _, task := range tasks {
+		first := len(b.members)
+		for key, raw := range jsonline.Fields(task) {
+			b.addMember(jsonline.Unescape(key), raw)
+		}
+		b.addKey(tail, slices.Concat(members, b.members[first:]))
+	}
+}
+
+// valueOf returns the JSON of the last member with this name, or nil if there is none or it is null.
+func valueOf(members []member, name string) []byte {
+	for _, m := range slices.Backward(members) {
+		if string(m.name) == name && string(m.raw) != null {
+			return m.raw
+		}
+	}
+	return nil
+}
