@@ -39,7 +39,7 @@ var panics = []plantedPanic{
 	{"internal/admin/groups", "reduceToMessage", "r.Msg", true},
 	{"internal/admin/groups", "normalize", "folded", true},
 	{"internal/admin/groups", "Group.title", "g.Text", true},
-	{"internal/admin/alert", "Alerter.commandOf", "line", false},
+	{"internal/admin/alert", "watcher.commandOf", "line", false},
 	{"internal/admin/alert", "describe", "g.Text", false},
 	{"internal/admin/overview", "Activity.Add", "line", false},
 	{"internal/admin/page", "displayRecordFromParts", "p.Fields", false},

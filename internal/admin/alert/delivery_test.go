@@ -26,7 +26,7 @@ func TestKillDuringSendRepeatsTheAlertOnce(t *testing.T) {
 			a := l.start()
 			l.logError("%s", msg)
 			a.Close()
-			testutil.Must(t, os.WriteFile(a.statePath(), l.whileSending, 0o600))
+			testutil.Must(t, os.WriteFile(a.watcher.statePath(), l.whileSending, 0o600))
 		}
 		dieInSend("disk full")
 		l.wantAlerts("disk full")
@@ -107,24 +107,24 @@ func TestErrorOvertakesAFloodOfWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFakeCollector(t)
 		a := newAlerter(l.config(), l.receive)
-		testutil.Must(t, a.groupNewRecords(time.Second))
+		testutil.Must(t, a.watcher.groupNewRecords(time.Second))
 		for range 3 {
 			l.log(record.Warn, "retrying")
 			l.logError("disk full")
 		}
 		time.Sleep(time.Second)
 		l.log(record.Warn, "certificate has expired")
-		a.findCommitted()
-		a.groupErrorsAhead(time.Second)
+		a.watcher.findCommitted()
+		a.watcher.groupErrorsAhead(time.Second)
 		testutil.Must(t, a.sendDue(a.allAlerts(), time.Second))
 		l.wantAlerts("disk full | ERROR orders[w0] | 3 times in a second on w0\non ")
-		a.closeLog()
+		a.watcher.closeLog()
 
 		a = l.start()
 		l.logError("disk full")
 		a.Close()
 		l.wantAlerts("3 times in a second on w1\nshop: new warning: certificate has expired")
-		for _, g := range a.groups.All() {
+		for _, g := range a.watcher.groups.All() {
 			if g.IsError() && g.Count != 4 {
 				t.Errorf("got a count of %d errors, want 4", g.Count)
 			}

@@ -10,7 +10,7 @@ import (
 const diskPatience = 5 * time.Second
 
 // A diskQueue runs the steps that use the log's volume, one after another and each on a goroutine of its own. If the volume hangs, the
-// loop can thus still alert of that outage. While a step runs, it owns the Alerter's fields that come from the log.
+// loop can thus still alert of that outage. While a step runs, it owns the watcher.
 type diskQueue struct {
 	done chan struct{} // closed when the newest step has ended; nil before the first
 }

@@ -45,28 +45,28 @@ func (e *explainer) explain(msg string, g *groups.Group, reason string, attrs ..
 }
 
 // groupCounts returns the number of records in each group.
-func (a *Alerter) groupCounts() map[*groups.Group]uint64 {
+func (w *watcher) groupCounts() map[*groups.Group]uint64 {
 	counts := map[*groups.Group]uint64{}
-	for _, g := range a.groups.All() {
+	for _, g := range w.groups.All() {
 		counts[g] = g.Count
 	}
 	return counts
 }
 
 // explainGroups explains the groups that must alert, and those that have got records since groupCounts returned before.
-func (a *Alerter) explainGroups(before map[*groups.Group]uint64) {
-	for _, g := range a.groups.All() {
-		h, due := a.historyOf(g), a.dueChange(g)
+func (w *watcher) explainGroups(before map[*groups.Group]uint64) {
+	for _, g := range w.groups.All() {
+		h, due := w.historyOf(g), w.dueChange(g)
 		switch {
 		case due != noChange:
-			a.explainer.explain("an alert is due", g, reasonOf(due, g))
+			w.explainer.explain("an alert is due", g, reasonOf(due, g))
 		case g.Count == before[g]:
 		case h.deaths.Untold > 0:
-			a.explainer.explain("an alert is held back", g, "repeated deaths", "until", h.deaths.ToldAt.Add(h.deaths.Pause))
+			w.explainer.explain("an alert is held back", g, "repeated deaths", "until", h.deaths.ToldAt.Add(h.deaths.Pause))
 		case h.surge.Open:
-			a.explainer.explain("no alert", g, "its surge has already alerted")
+			w.explainer.explain("no alert", g, "its surge has already alerted")
 		default:
-			a.explainer.explain("no alert", g, "still known", "alerts_after_silence_of", g.QuietPeriod())
+			w.explainer.explain("no alert", g, "still known", "alerts_after_silence_of", g.QuietPeriod())
 		}
 	}
 }
@@ -90,9 +90,9 @@ func reasonOf(due change, g *groups.Group) string {
 // explainSchedule logs when a queue's next message is sent.
 func (a *Alerter) explainSchedule(q queue) {
 	if q.notBefore.After(q.sendAt) {
-		a.Diagnostics.Debug("alerts are held back", "reason", "at most one message a minute", "until", q.notBefore)
+		a.log.Debug("alerts are held back", "reason", "at most one message a minute", "until", q.notBefore)
 	} else {
-		a.Diagnostics.Debug("alerts are held back", "reason", "a burst makes one message", "until", q.sendAt)
+		a.log.Debug("alerts are held back", "reason", "a burst makes one message", "until", q.sendAt)
 	}
 }
 
@@ -103,8 +103,8 @@ func (a *Alerter) explainSend(lines []line, due int, err error) {
 		keys = append(keys, l.key)
 	}
 	if err != nil {
-		a.Diagnostics.Debug("alerts were not sent", "alerts", keys, "reason", "the target has failed")
+		a.log.Debug("alerts were not sent", "alerts", keys, "reason", "the target has failed")
 	} else {
-		a.Diagnostics.Debug("alerts were sent", "alerts", keys, "still_due", due-len(lines))
+		a.log.Debug("alerts were sent", "alerts", keys, "still_due", due-len(lines))
 	}
 }

@@ -2,19 +2,13 @@ package alert
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/awake"
 	"github.com/logbraid/logbraid/internal/base/guard"
 )
 
-const (
-	sendTimeout = 10 * time.Second // per attempt
-	// maxInterrupted is how often the process may die while it sends an alert. The target may be a command that kills it.
-	maxInterrupted = 2
-)
+const sendTimeout = 10 * time.Second // per attempt
 
 // run is the only goroutine that sends, until Close.
 func (a *Alerter) run() {
@@ -38,20 +32,20 @@ type queue struct {
 // queues returns the queues of a running Alerter. Outages have their own, so that they never wait for the minute after another
 // message, nor make an error wait. They are also all that is known without the disk.
 func (a *Alerter) queues(hasDisk bool) []queue {
-	outages := queue{&a.outageSchedule, a.outages.dueLines}
+	outages := queue{&a.outageSchedule, a.watcher.outages.dueLines}
 	if !hasDisk {
 		return []queue{outages}
 	}
-	return []queue{outages, {&a.schedule, a.dueLinesOfLog}}
+	return []queue{outages, {&a.schedule, a.watcher.dueLinesOfLog}}
 }
 
 // allAlerts is the queue of Close, which sends as few messages as it can.
-func (a *Alerter) allAlerts() queue { return queue{&a.schedule, a.dueLines} }
+func (a *Alerter) allAlerts() queue { return queue{&a.schedule, a.watcher.dueLines} }
 
 // tick reads the log, schedules or sends a message if an alert is due, and pings.
 func (a *Alerter) tick() {
-	a.outages.observe(a.LastOutage)
-	hasDisk := a.disk.isIdle() && a.disk.do(a.catchUp)
+	a.watcher.observeOutages()
+	hasDisk := a.disk.isIdle() && a.disk.do(a.watcher.catchUp)
 	isAnyDue := false
 	for _, q := range a.queues(hasDisk) {
 		isDue := len(q.dueLines()) > 0
@@ -70,7 +64,7 @@ func (a *Alerter) tick() {
 		}
 	}
 	isStuck := isAnyDue && a.mayBeStuck()
-	if hasDisk && a.isListening && !isStuck {
+	if hasDisk && a.watcher.isListening && !isStuck {
 		a.pinger.pingIfDue()
 	}
 }
@@ -88,7 +82,7 @@ func (a *Alerter) sendDue(q queue, timeout time.Duration) error {
 	q.sendAt = time.Time{}
 	hasDisk := a.disk.isIdle()
 	if hasDisk {
-		a.dropInterrupted()
+		a.watcher.dropInterrupted()
 	}
 	due := q.dueLines()
 	m, lines := a.compose(due)
@@ -96,7 +90,7 @@ func (a *Alerter) sendDue(q queue, timeout time.Duration) error {
 		return nil
 	}
 	if hasDisk {
-		a.disk.do(func() { a.saveAttempt(lines) })
+		a.disk.do(func() { a.watcher.saveAttempt(lines) })
 	}
 	ctx, cancel := awake.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -105,42 +99,11 @@ func (a *Alerter) sendDue(q queue, timeout time.Duration) error {
 	a.noteStatus(err)
 	a.explainSend(lines, len(due), err)
 	if hasDisk {
-		a.disk.do(func() { a.saveResult(lines, err) })
+		a.disk.do(func() { a.watcher.saveResult(lines, err) })
 	} else if err == nil {
 		markSent(lines)
 	}
 	return err
-}
-
-func (a *Alerter) saveAttempt(lines []line) {
-	for _, l := range lines {
-		a.attempts[l.key]++
-	}
-	a.save()
-}
-
-func (a *Alerter) saveResult(lines []line, sendErr error) {
-	if sendErr == nil {
-		markSent(lines)
-	}
-	for _, l := range lines {
-		delete(a.attempts, l.key)
-	}
-	a.save()
-}
-
-// dropInterrupted gives up the alerts during whose sending too many processes have died.
-func (a *Alerter) dropInterrupted() {
-	due := a.dueLines()
-	for _, l := range due {
-		if a.attempts[l.key] >= maxInterrupted {
-			a.Diagnostics.Warn("two processes have exited while sending this alert; it may not have arrived, and is not sent again", "alert", l.text)
-			l.markSent()
-		}
-	}
-	maps.DeleteFunc(a.attempts, func(key string, n int) bool {
-		return n >= maxInterrupted || !slices.ContainsFunc(due, func(l line) bool { return l.key == key })
-	})
 }
 
 // logSendError announces a retry only if it will happen even if the job ends now.
@@ -149,5 +112,5 @@ func (a *Alerter) logSendError(err error, retry bool) {
 	if retry && !a.throttledBeyondClose() {
 		msg = "could not send an alert; retrying"
 	}
-	a.Diagnostics.Warn(msg, "error", err)
+	a.log.Warn(msg, "error", err)
 }

@@ -29,22 +29,34 @@ const (
 )
 
 // catchUp is the step on the disk of each tick. After a panic in a record, the next call resumes behind that record.
-func (a *Alerter) catchUp() {
-	stats := a.Stats()
-	canArrive := !a.isShared && canRecordsArrive(stats) && !a.outages.lasts()
-	a.isListening = false
-	a.silences.observe(stats.Apps, canArrive)
-	err := a.groupNewRecords(readBudget)
-	a.logReadError(err)
-	a.isListening = canArrive && (err == nil || errors.Is(err, context.DeadlineExceeded))
+func (w *watcher) catchUp() {
+	stats := w.Stats()
+	canArrive := !w.isShared && canRecordsArrive(stats) && !w.outages.lasts()
+	w.isListening = false
+	w.silences.observe(stats.Apps, canArrive)
+	err := w.groupNewRecords(readBudget)
+	w.logReadError(err)
+	w.isListening = canArrive && (err == nil || errors.Is(err, context.DeadlineExceeded))
 	now := time.Now()
-	isCaughtUp := err == nil && a.tail != nil
-	if isCaughtUp && now.Sub(a.startedAt) >= backlogWait && !a.outages.mayHaveBacklog(now) {
-		a.heardUntil = now
+	isCaughtUp := err == nil && w.tail != nil
+	if isCaughtUp && now.Sub(w.startedAt) >= backlogWait && !w.outages.mayHaveBacklog(now) {
+		w.heardUntil = now
 	}
-	if now.Sub(a.savedAt) > saveInterval || a.silences.mustSave || !slices.Equal(a.savedOutages, a.outages.snapshot()) {
-		a.save()
+	if now.Sub(w.savedAt) > saveInterval || w.silences.mustSave || !slices.Equal(w.savedOutages, w.outages.snapshot()) {
+		w.save()
 	}
+}
+
+// readRest is the last read, after the collector has closed.
+func (w *watcher) readRest(limit time.Duration) {
+	w.observeOutages()
+	w.silences.observe(w.Stats().Apps, false)
+	err := w.groupNewRecords(limit)
+	w.logReadError(err)
+	if err == nil && !w.outages.mayHaveBacklog(time.Now()) { // a job may be too short for tick to get here
+		w.heardUntil = time.Now()
+	}
+	w.missed.endOfLog = errors.Is(err, context.DeadlineExceeded)
 }
 
 func canRecordsArrive(s collector.Stats) bool {
@@ -52,65 +64,65 @@ func canRecordsArrive(s collector.Stats) bool {
 	return s.Health() == nil && s.Role != collector.RoleStandby
 }
 
-func (a *Alerter) logReadError(err error) {
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) && err.Error() != a.lastReadErr {
-		a.lastReadErr = err.Error()
-		a.Diagnostics.Warn("cannot read the log for alerts", "error", err)
+func (w *watcher) logReadError(err error) {
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) && err.Error() != w.lastReadErr {
+		w.lastReadErr = err.Error()
+		w.Diagnostics.Warn("cannot read the log for alerts", "error", err)
 	}
 }
 
 // groupNewRecords groups the committed records for at most the time limit. If that is not enough, it then looks ahead for errors.
-func (a *Alerter) groupNewRecords(limit time.Duration) error {
-	if !a.findCommitted() {
+func (w *watcher) groupNewRecords(limit time.Duration) error {
+	if !w.findCommitted() {
 		return nil
 	}
-	if a.explainer.isOn() {
-		before := a.groupCounts()
-		defer a.explainGroups(before)
+	if w.explainer.isOn() {
+		before := w.groupCounts()
+		defer w.explainGroups(before)
 	}
-	err := a.groupInOrder(limit)
+	err := w.groupInOrder(limit)
 	if err == nil {
-		a.closeAhead()
-		a.errorsRead = layout.Cursor{}
-	} else if errors.Is(err, context.DeadlineExceeded) && a.Level < record.Error {
-		a.groupErrorsAhead(max(limit, aheadBudget))
+		w.closeAhead()
+		w.errorsRead = layout.Cursor{}
+	} else if errors.Is(err, context.DeadlineExceeded) && w.Level < record.Error {
+		w.groupErrorsAhead(max(limit, aheadBudget))
 	}
 	return err
 }
 
-// findCommitted updates a.committed, and loads the state the first time. It reports false if there is nothing to read yet.
-func (a *Alerter) findCommitted() bool {
-	if a.handlerIndex < 0 {
+// findCommitted updates w.committed, and loads the state the first time. It reports false if there is nothing to read yet.
+func (w *watcher) findCommitted() bool {
+	if w.handlerIndex < 0 {
 		return false
 	}
-	h := a.Stats().Handlers[a.handlerIndex]
+	h := w.Stats().Handlers[w.handlerIndex]
 	if h.To.Generation == 0 {
 		return false
 	}
-	if a.release == nil {
-		if !a.claim() {
+	if w.release == nil {
+		if !w.claim() {
 			return false
 		}
-		h = a.Stats().Handlers[a.handlerIndex] // the last holder of the locks may have read further
+		h = w.Stats().Handlers[w.handlerIndex] // the last holder of the locks may have read further
 	}
-	a.committed = layout.Cursor(h.To)
-	if a.tail == nil {
-		a.file = h.File
-		a.load()
-		a.Diagnostics.Debug("reading the log for alerts; no alert for records below the alert level", "file", a.file, "alert_level", a.Level.String())
+	w.committed = layout.Cursor(h.To)
+	if w.tail == nil {
+		w.file = h.File
+		w.load()
+		w.Diagnostics.Debug("reading the log for alerts; no alert for records below the alert level", "file", w.file, "alert_level", w.Level.String())
 	}
 	return true
 }
 
-func (a *Alerter) groupInOrder(limit time.Duration) error {
+func (w *watcher) groupInOrder(limit time.Duration) error {
 	ctx, cancel := awake.WithTimeout(context.Background(), limit)
 	defer cancel()
 	for {
-		line, err := a.tail.Next(ctx, a.committed)
-		if a.tail.MissedFiles > 0 {
-			a.Diagnostics.Warn("log files were deleted before they were read for alerts", "files", a.tail.MissedFiles)
-			a.missed.Files += a.tail.MissedFiles
-			a.tail.MissedFiles = 0
+		line, err := w.tail.Next(ctx, w.committed)
+		if w.tail.MissedFiles > 0 {
+			w.Diagnostics.Warn("log files were deleted before they were read for alerts", "files", w.tail.MissedFiles)
+			w.missed.Files += w.tail.MissedFiles
+			w.tail.MissedFiles = 0
 		}
 		if err == io.EOF {
 			return nil
@@ -118,45 +130,55 @@ func (a *Alerter) groupInOrder(limit time.Duration) error {
 		if err != nil {
 			return err
 		}
-		if !a.wasReadAhead(line) {
-			a.groupRecord(line)
+		if !w.wasReadAhead(line) {
+			w.groupRecord(line)
 		}
 	}
 }
 
-// wasReadAhead reports whether groupErrorsAhead has counted the line that a.tail has just returned.
-func (a *Alerter) wasReadAhead(line []byte) bool {
-	if a.errorsRead.Before(a.tail.Cursor) {
+// wasReadAhead reports whether groupErrorsAhead has counted the line that w.tail has just returned.
+func (w *watcher) wasReadAhead(line []byte) bool {
+	if w.errorsRead.Before(w.tail.Cursor) {
 		return false
 	}
 	level, _ := jsonline.ScanLevel(line)
 	return record.Level(level) >= record.Error
 }
 
-// groupErrorsAhead leaves it to a.tail to report what cannot be read.
-func (a *Alerter) groupErrorsAhead(limit time.Duration) {
-	if a.errorsRead.Before(a.tail.Cursor) {
-		a.closeAhead()
-		a.errorsRead = a.tail.Cursor
+// groupErrorsAhead leaves it to w.tail to report what cannot be read.
+func (w *watcher) groupErrorsAhead(limit time.Duration) {
+	if w.errorsRead.Before(w.tail.Cursor) {
+		w.closeAhead()
+		w.errorsRead = w.tail.Cursor
 	}
-	if a.ahead == nil {
-		a.ahead = follow.NewTail(filepath.Join(a.dir, a.file), record.Filter{Level: record.Error}, a.errorsRead)
+	if w.ahead == nil {
+		w.ahead = follow.NewTail(filepath.Join(w.dir, w.file), record.Filter{Level: record.Error}, w.errorsRead)
 	}
 	ctx, cancel := awake.WithTimeout(context.Background(), limit)
 	defer cancel()
 	for range maxErrorsAhead {
-		line, err := a.ahead.Next(ctx, a.committed)
-		a.errorsRead = a.ahead.Cursor
+		line, err := w.ahead.Next(ctx, w.committed)
+		w.errorsRead = w.ahead.Cursor
 		if err != nil {
 			return
 		}
-		a.groupRecord(line)
+		w.groupRecord(line)
 	}
 }
 
-func (a *Alerter) closeAhead() {
-	if a.ahead != nil {
-		a.ahead.Close()
-		a.ahead = nil
+func (w *watcher) closeAhead() {
+	if w.ahead != nil {
+		w.ahead.Close()
+		w.ahead = nil
+	}
+}
+
+func (w *watcher) closeLog() {
+	w.closeAhead()
+	if w.tail != nil {
+		w.tail.Close()
+	}
+	if w.release != nil {
+		w.release()
 	}
 }

@@ -22,16 +22,16 @@ import (
 //     that is named after its target.
 
 // claim takes the locks. It reports false while another process serves the target.
-func (a *Alerter) claim() bool {
-	releaseTarget, ok := tryLock(a.targetPath(".lock"), strings.Join(a.sharedSettings(), " "))
+func (w *watcher) claim() bool {
+	releaseTarget, ok := tryLock(w.targetPath(".lock"), strings.Join(w.sharedSettings(), " "))
 	if !ok {
-		a.startedLate = true
-		a.compareWithHolder()
+		w.startedLate = true
+		w.compareWithHolder()
 		return false
 	}
-	releaseState, ok := tryLock(layout.StatePath(a.dir, layout.AlertsLockFile), "")
-	a.isGuest = !ok
-	a.release = func() {
+	releaseState, ok := tryLock(layout.StatePath(w.dir, layout.AlertsLockFile), "")
+	w.isGuest = !ok
+	w.release = func() {
 		releaseState()
 		releaseTarget()
 	}
@@ -39,29 +39,29 @@ func (a *Alerter) claim() bool {
 }
 
 // sharedSettings returns the settings of a target's holder that decide which records of other jobs alert.
-func (a *Alerter) sharedSettings() []string {
-	return []string{"LOGBRAID_ALERT_LEVEL=" + a.Level.String(), fmt.Sprint("LOGBRAID_ALERT_CAUSES=", a.AlertOnNewCauses)}
+func (w *watcher) sharedSettings() []string {
+	return []string{"LOGBRAID_ALERT_LEVEL=" + w.Level.String(), fmt.Sprint("LOGBRAID_ALERT_CAUSES=", w.AlertOnNewCauses)}
 }
 
 // compareWithHolder reports once that another process serves the target, with a warning if that has other settings.
-func (a *Alerter) compareWithHolder() {
-	text, _ := filesystem.ReadFile(a.targetPath(".lock"))
-	if a.knowsHolder || len(text) == 0 {
+func (w *watcher) compareWithHolder() {
+	text, _ := filesystem.ReadFile(w.targetPath(".lock"))
+	if w.knowsHolder || len(text) == 0 {
 		return
 	}
-	a.knowsHolder = true
-	a.Diagnostics.Debug("no alert from this job for now", "reason", "another job with the same target sends the alerts of the log directory")
-	others := slices.DeleteFunc(strings.Fields(string(text)), func(s string) bool { return slices.Contains(a.sharedSettings(), s) })
+	w.knowsHolder = true
+	w.Diagnostics.Debug("no alert from this job for now", "reason", "another job with the same target sends the alerts of the log directory")
+	others := slices.DeleteFunc(strings.Fields(string(text)), func(s string) bool { return slices.Contains(w.sharedSettings(), s) })
 	if len(others) > 0 {
-		a.Diagnostics.Warn("another job sends the alerts of the log directory, and has other settings; they apply to this job while it runs",
+		w.Diagnostics.Warn("another job sends the alerts of the log directory, and has other settings; they apply to this job while it runs",
 			"settings", strings.Join(others, ","))
 	}
 }
 
 // targetPath returns the path of one of the target's files. The target may be a secret.
-func (a *Alerter) targetPath(extension string) string {
-	hash := sha256.Sum256([]byte(strings.TrimSpace(a.Target)))
-	return layout.StatePath(a.dir, fmt.Sprintf("alerts-%x%s", hash[:6], extension))
+func (w *watcher) targetPath(extension string) string {
+	hash := sha256.Sum256([]byte(strings.TrimSpace(w.Target)))
+	return layout.StatePath(w.dir, fmt.Sprintf("alerts-%x%s", hash[:6], extension))
 }
 
 // tryLock locks a file that exists only while it is locked, and writes a note for other processes into it. If locking fails, ok is true:
@@ -100,14 +100,18 @@ func statsOfDir(dir string) func() collector.Stats {
 	}
 }
 
-// serveOthers is called after the locks are released. A job with the same target that has ended since the last read has found them
-// held, and has left its records to this process.
-func (a *Alerter) serveOthers() {
-	if end, _ := layout.ReadCommittedCursor(a.dir, a.file); a.committed.Before(end) {
-		cfg := a.Config
-		cfg.Dir, cfg.Stats, cfg.LastOutage, cfg.LogRecord = a.dir, nil, nil, nil
-		next := newAlerter(cfg, a.send)
-		next.from = a.committed
-		next.flush()
+// successor is called after the locks are released. A job with the same target that has ended since the last read has found them
+// held, and has left its records to this process. successor returns a watcher of those records, or nil if there are none.
+func (w *watcher) successor() *watcher {
+	if w.tail == nil {
+		return nil
 	}
+	if end, _ := layout.ReadCommittedCursor(w.dir, w.file); !w.committed.Before(end) {
+		return nil
+	}
+	cfg := w.Config
+	cfg.Dir, cfg.Stats, cfg.LastOutage, cfg.LogRecord = w.dir, nil, nil, nil
+	next := newWatcher(cfg)
+	next.from = w.committed
+	return next
 }

@@ -94,21 +94,21 @@ func TestWeekOfGroupsAlertsEachSurge(t *testing.T) {
 		stats := func() collector.Stats { return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}} }
 		a := newAlerter(Config{Stats: stats}, send)
 		for ; minute < weekMinutes; minute++ {
-			if err := a.groupNewRecords(time.Second); err != nil && a.tail == nil { // loads the state
+			if err := a.watcher.groupNewRecords(time.Second); err != nil && a.watcher.tail == nil { // loads the state
 				t.Fatal(err)
 			}
 			for i := range all {
 				line := fmt.Appendf(nil, `{"time":%q,"level":"error","logger":"l","msg":"failed","app":"app%d","worker":"w","run":"R","seq":1}`,
 					time.Now().UTC().Format(jsonline.TimeLayout), i)
 				for range poisson(random, all[i].rate(minute)) {
-					a.groupRecord(line)
+					a.watcher.groupRecord(line)
 				}
 			}
-			a.heardUntil = time.Now()
+			a.watcher.heardUntil = time.Now()
 			if random.IntN(360) == 0 {
 				a.flush()
 				a = newAlerter(Config{Stats: stats}, send)
-			} else if len(a.pendingGroups()) > 0 {
+			} else if len(a.watcher.pendingGroups()) > 0 {
 				_ = a.sendDue(a.allAlerts(), sendTimeout)
 			}
 			time.Sleep(time.Minute)

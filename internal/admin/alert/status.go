@@ -32,9 +32,9 @@ func (a *Alerter) noteStatus(err error) {
 	before := a.status.get()
 	a.status.noteAttempt(err)
 	if err != nil && !before.Failing() {
-		a.LogRecord(record.Warn, msgTargetFails, "error", err)
+		a.logRecord(record.Warn, msgTargetFails, "error", err)
 	} else if err == nil && before.Failing() {
-		a.LogRecord(record.Info, msgTargetWorks, "after", time.Since(before.FailingSince).Round(time.Second))
+		a.logRecord(record.Info, msgTargetWorks, "after", time.Since(before.FailingSince).Round(time.Second))
 	}
 }
 

@@ -72,23 +72,23 @@ func playTimeline(t *testing.T, level string, records []timedRecord) (messages [
 		return nil
 	}
 	a := newAlerter(l.config(), send)
-	a.findCommitted()
+	a.watcher.findCommitted()
 	end := records[len(records)-1].arrives + time.Hour
 	for now := time.Minute; now <= end; now += time.Minute {
 		time.Sleep(time.Minute)
 		for ; len(records) > 0 && records[0].arrives < now; records = records[1:] {
-			a.groupRecord(fmt.Appendf(nil, `{"time":%q,"level":%q,"logger":"db","msg":"failed","app":"shop","worker":"w","run":"R","seq":1}`,
+			a.watcher.groupRecord(fmt.Appendf(nil, `{"time":%q,"level":%q,"logger":"db","msg":"failed","app":"shop","worker":"w","run":"R","seq":1}`,
 				zero.Add(records[0].at).Format(jsonline.TimeLayout), level))
 		}
-		a.heardUntil = time.Now()
+		a.watcher.heardUntil = time.Now()
 		testutil.Must(t, a.sendDue(a.allAlerts(), sendTimeout))
 		if now%day == 0 {
 			a.flush()
 			a = newAlerter(l.config(), send)
-			a.findCommitted()
+			a.watcher.findCommitted()
 		}
 	}
-	a.closeLog()
+	a.watcher.closeLog()
 	return messages
 }
 
