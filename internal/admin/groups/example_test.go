@@ -20,3 +20,18 @@ func TestBriefExampleKeepsAnErrorPairInTheMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestBriefExampleHasItsErrorOnce(t *testing.T) {
+	const twoLines = "disk full\nDETAIL: no inodes"
+	for _, c := range []struct{ msg, fields string }{
+		{`time="2026-03-10T02:14:07Z" level=error msg="sync failed" error="disk full" table=orders`, `,"table":"orders","error":"disk full"`},
+		{"sync failed: " + twoLines, `,"error":` + strconv.Quote(twoLines)},
+	} {
+		set := NewSet(record.Warn)
+		set.BriefExamples = true
+		got := set.Add(exitLine(`"error","logger":"stderr","msg":` + strconv.Quote(c.msg) + c.fields)).RefreshExample()
+		if !strings.Contains(got, "sync failed") || strings.Count(got, "disk full") != 1 {
+			t.Errorf("got %q, want the message, and its error once", got)
+		}
+	}
+}
