@@ -30,6 +30,7 @@ func TestEachServiceGetsItsBody(t *testing.T) {
 	}{
 		{"Teams", "https://a.test:443/powerautomate/automations/direct/workflows/0a1b/triggers/manual/paths/invoke?api-version=1&sig=x", true, card},
 		{"Teams on Logic Apps", "https://a.test/workflows/0a1b/triggers/manual/paths/invoke?sig=x", true, card},
+		{"Teams with a final slash", "https://a.test/workflows/0a1b/triggers/manual/paths/invoke/?sig=x", true, card},
 		{"Slack's workflow", "https://a.test/triggers/T1/1/x", true, `{}`},
 		{"Google Chat", "https://a.test/v1/spaces/AAAA/messages?key=k&token=t", false,
 			"{\"text\": \"```" + `\n**a** \u02c2users/all\u02c3 \u02cbb\u02cb {{TIME(c)}} \ud83d\udd25\nd\n` + "```" + `\nhttps://p.test/#group=1"}`},
