@@ -23,6 +23,8 @@ type deaths struct {
 	ToldAt time.Time     `json:"told_at,omitzero"`
 	Pause  time.Duration `json:"pause,omitempty"` // from ToldAt to the next alert
 
+	Cleared bool `json:"cleared,omitempty"` // the last alert was the all-clear of a crash loop
+
 	// RerunAt is the first death of a job that started after the previous death. That job only fails as it did before, which
 	// its command has alerted of.
 	RerunAt time.Time `json:"rerun,omitzero"`
@@ -33,12 +35,14 @@ func (d *deaths) add(cause string, at, knownJobStart time.Time) {
 	if at.Sub(d.Last).Abs() >= groups.QuietPeriod {
 		d.Pause = 0
 	}
-	if knownJobStart.After(d.Last) {
+	isRerun := knownJobStart.After(d.Last)
+	if isRerun {
 		d.RerunAt = at
 	}
+	loopsAgain := d.Cleared && isRerun && at.Sub(d.Last) < loopCalm // a supervisor restarts the job
 	d.Last = at
 	byItself := cause == outcome.Failed || cause == outcome.Crashed
-	if !byItself || at.Sub(d.RerunAt).Abs() >= firstDeathPause {
+	if !byItself || loopsAgain || at.Sub(d.RerunAt).Abs() >= firstDeathPause {
 		d.Untold++
 	}
 }
@@ -46,5 +50,6 @@ func (d *deaths) add(cause string, at, knownJobStart time.Time) {
 func (d *deaths) markTold(now time.Time) {
 	d.Untold = 0
 	d.ToldAt = now
+	d.Cleared = false
 	d.Pause = min(max(2*d.Pause, firstDeathPause), maxDeathPause)
 }

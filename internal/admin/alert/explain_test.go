@@ -99,13 +99,7 @@ func TestDecisionsAreExplained(t *testing.T) {
 			s.wantExplained(time.Minute)
 		},
 	}
-	for name, play := range scenes {
-		scenes[name] = func(s *scene) {
-			time.Sleep(betweenTicks)
-			play(s)
-		}
-	}
-	playScenes(t, scenes, func(l *fakeCollector) {
+	playScenesBetweenTicks(t, scenes, func(l *fakeCollector) {
 		l.target = "https://chat.invalid/s3cret"
 		l.verbosity.Set(slog.LevelDebug)
 	})

@@ -19,6 +19,8 @@ import (
 const (
 	readBudget   = 50 * time.Millisecond // per second; a flood delays the alerts instead of slowing the writer
 	saveInterval = time.Minute           // limits what must be reread after a crash
+
+	rereadTimeout = 10 * time.Second // for a search in what was read before
 )
 
 // Grouping a warning costs more than writing it, so a retry loop outruns the alerter. No warning is skipped, since any may have a new
@@ -42,6 +44,10 @@ func (w *watcher) catchUp() {
 	if isCaughtUp && now.Sub(w.startedAt) >= backlogWait && !w.outages.mayHaveBacklog(now) {
 		w.heardUntil = now
 	}
+	if w.isListening || w.isShared {
+		w.judgeLoops(stats.Apps)
+	}
+	w.publishIncidents()
 	if now.Sub(w.savedAt) > saveInterval || w.silences.mustSave || !slices.Equal(w.savedOutages, w.outages.snapshot()) {
 		w.save()
 	}
@@ -56,6 +62,7 @@ func (w *watcher) readRest(limit time.Duration) {
 	if err == nil && !w.outages.mayHaveBacklog(time.Now()) { // a job may be too short for tick to get here
 		w.heardUntil = time.Now()
 	}
+	w.judgeLoops(w.Stats().Apps)
 	w.missed.endOfLog = errors.Is(err, context.DeadlineExceeded)
 }
 

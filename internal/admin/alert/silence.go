@@ -93,10 +93,7 @@ func (w *silenceWatch) observe(counts map[string]map[string]uint64, canArrive bo
 	w.listening += elapsed
 	for app, s := range w.apps {
 		s.Lasted += elapsed
-		var records uint64
-		for _, n := range counts[app] {
-			records += n
-		}
+		records := sumOfLevels(counts[app])
 		limit := w.limits[app]
 		hadTimeForBacklog := w.listening >= min(backlogWait, limit/4)
 		if records != s.records {
@@ -106,6 +103,13 @@ func (w *silenceWatch) observe(counts map[string]map[string]uint64, canArrive bo
 			s.Due = true
 		}
 	}
+}
+
+func sumOfLevels(byLevel map[string]uint64) (records uint64) {
+	for _, n := range byLevel {
+		records += n
+	}
+	return records
 }
 
 func (s *silence) end(records uint64, now time.Time) {

@@ -4,16 +4,12 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
 )
-
-// regroupTimeout bounds the time for rereading the log. Groups that are not reached in time are matched by their text.
-const regroupTimeout = 10 * time.Second
 
 // regroup migrates groups that were formed by older rules, so that they do not alert again.
 //
@@ -66,12 +62,13 @@ func (w *watcher) regroupVersion1(alerted []groups.Group) {
 }
 
 // rereadRecords groups the recent records of the alerted groups by today's rules, and marks the new groups as reported.
+// Groups that are not reached in time are matched by their text.
 func (w *watcher) rereadRecords(alerted []groups.Group) {
 	log, err := reader.Open(filepath.Join(w.dir, w.file))
 	if err != nil || len(alerted) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), regroupTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), rereadTimeout)
 	defer cancel()
 	last := slices.MaxFunc(alerted, func(a, b groups.Group) int { return a.Last.Compare(b.Last) }).Last
 	f := filter.Filter{Level: w.Level, Since: last.Add(-groups.QuietPeriod), Until: last.Add(1)}

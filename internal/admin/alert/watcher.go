@@ -5,24 +5,29 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
+	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/query/follow"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A watcher reads the log, decides which alerts are due, and saves that. It sends nothing. Apart from its outages, it is not safe for
-// concurrent use.
+// A watcher reads the log, decides which alerts are due, and saves that. It sends nothing. Only its outages and incidents are
+// safe for concurrent use.
 type watcher struct {
 	Config
-	dir       string
+	origin
 	startedAt time.Time
 	isShared  bool // the collector is in another process
 	outages   outageList
+	incidents atomic.Pointer[[]collector.Incident]
 
 	// Sharing the directory.
 	release     func() // releases the locks; nil until they are held
@@ -49,6 +54,7 @@ type watcher struct {
 	legacyGroups []groups.Group        // formed by older rules; a new group that resembles one does not alert
 	rates        map[string]*rates     // by the group's Key
 	deaths       map[string]deaths     // by app
+	loops        map[string]*crashLoop // by the app that has died, also if the collector has logged that
 	recentDeaths outcome.RecentDeaths  // so that several reports of a death count once
 	silences     silenceWatch
 	missed       missedRecords
@@ -76,7 +82,7 @@ func newWatcher(cfg Config) *watcher {
 	stats := cfg.Stats()
 	w := &watcher{
 		Config:       cfg,
-		dir:          stats.Dir,
+		origin:       origin{host: machine.HostName(), dir: stats.Dir, pageURL: cfg.PageURL},
 		startedAt:    time.Now(),
 		isShared:     isShared,
 		startedLate:  isShared,
@@ -84,6 +90,7 @@ func newWatcher(cfg Config) *watcher {
 		attempts:     map[string]int{},
 		rates:        map[string]*rates{},
 		deaths:       map[string]deaths{},
+		loops:        map[string]*crashLoop{},
 		groups:       groups.NewSet(cfg.Level),
 		commands:     commandsByGroup{},
 		commandCache: map[string]jobCommand{},
@@ -116,3 +123,16 @@ func newWatcher(cfg Config) *watcher {
 }
 
 func (w *watcher) observeOutages() { w.outages.observe(w.LastOutage) }
+
+// allGroups saves the sorting of Set.All.
+func (w *watcher) allGroups() []*groups.Group { return slices.Concat(w.groups.ByKind()...) }
+
+// groupByKey returns nil if the group was evicted or merged.
+func (w *watcher) groupByKey(key string) *groups.Group {
+	for _, g := range w.allGroups() {
+		if g.Key() == key {
+			return g
+		}
+	}
+	return nil
+}
