@@ -176,7 +176,7 @@ func (w *watcher) loopLines() (lines []line) {
 			key:      "crash loop of " + app,
 			text:     formatApp(app) + ": " + headline + ": " + withoutTime(g.Example) + groups.BriefSeparator + details,
 			groupID:  g.ID,
-			markSent: func() { w.closeLoop(app, g) },
+			markSent: func() { w.closeLoop(app, g); w.markNamed(g) },
 		})
 	}
 	return lines
@@ -190,7 +190,7 @@ func (w *watcher) groupOfEndedLoop(l *crashLoop) *groups.Group {
 	return w.groupByKey(l.Group)
 }
 
-// dropUntoldLoopEnds closes the loops whose end is no news: those of a job that has only failed as in its
+// dropUntoldLoopEnds closes the loops whose end is no news: those that are muted, and those of a job that has only failed as in its
 // earlier runs.
 func (w *watcher) dropUntoldLoopEnds() {
 	for app, l := range w.loops {
@@ -199,7 +199,7 @@ func (w *watcher) dropUntoldLoopEnds() {
 			continue
 		}
 		isTold := func(d deaths) bool { return d.Untold > 0 || !d.ToldAt.Before(l.Since) }
-		if !isTold(w.deaths[app]) && !isTold(w.deaths[g.App]) {
+		if w.isMuted(g) || !isTold(w.deaths[app]) && !isTold(w.deaths[g.App]) {
 			delete(w.loops, app)
 		}
 	}

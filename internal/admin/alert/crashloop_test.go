@@ -129,6 +129,15 @@ func TestCrashLoops(t *testing.T) {
 			}
 			s.wantAlerts("new error", "more deaths", loopOver)
 		},
+		"a muted loop is silent, and still listed": func(s *scene) {
+			s.crash()
+			s.wantAfter(time.Minute, "new error")
+			s.mute(s.group("worker failed"), time.Hour)
+			s.crashLoop(5)
+			s.wantIncidents("crash loop of shop: 6")
+			s.wantAfter(11 * time.Minute)
+			s.wantIncidents("")
+		},
 		"a surge is listed while it is open": func(s *scene) {
 			s.becomeKnown()
 			s.failFor(time.Minute, 100)

@@ -61,6 +61,8 @@ func (w *watcher) explainGroups(before map[*groups.Group]uint64) {
 		case due != noChange:
 			w.explainer.explain("an alert is due", g, reasonOf(due, g))
 		case g.Count == before[g]:
+		case w.isMuted(g):
+			w.explainer.explain("no alert", g, "muted")
 		case h.deaths.Untold > 0:
 			w.explainer.explain("an alert is held back", g, "repeated deaths", "until", h.deaths.ToldAt.Add(h.deaths.Pause))
 		case h.surge.Open:
@@ -73,6 +75,12 @@ func (w *watcher) explainGroups(before map[*groups.Group]uint64) {
 
 func reasonOf(due change, g *groups.Group) string {
 	switch {
+	case due == resolveFailed:
+		return "back after it was resolved"
+	case due == muteEnded:
+		return "its mute has ended"
+	case due == stillFailing:
+		return "daily reminder"
 	case due == surgeBegan:
 		return "surge"
 	case due == surgeEnded:

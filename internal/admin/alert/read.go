@@ -87,6 +87,8 @@ func (w *watcher) groupNewRecords(limit time.Duration) error {
 		before := w.groupCounts()
 		defer w.explainGroups(before)
 	}
+	w.readMarks()
+	defer w.dropMutedAlerts()
 	err := w.groupInOrder(limit)
 	if err == nil {
 		w.closeAhead()

@@ -83,6 +83,7 @@ func TestWeekOfGroupsAlertsEachSurge(t *testing.T) {
 				switch g := &all[i]; {
 				case strings.Contains(line, "surge at"):
 					g.surgesAt = append(g.surgesAt, minute)
+				case strings.Contains(line, "still failing"):
 				case strings.Contains(line, "surge over"):
 					g.endsAt = append(g.endsAt, minute)
 				default:
@@ -108,7 +109,7 @@ func TestWeekOfGroupsAlertsEachSurge(t *testing.T) {
 			if random.IntN(360) == 0 {
 				a.flush()
 				a = newAlerter(Config{Stats: stats}, send)
-			} else if len(a.watcher.pendingGroups()) > 0 {
+			} else if len(a.watcher.dueLines()) > 0 {
 				_ = a.sendDue(a.allAlerts(), sendTimeout)
 			}
 			time.Sleep(time.Minute)

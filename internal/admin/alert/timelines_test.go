@@ -99,6 +99,9 @@ var (
 
 func holds(check string, messages []timedMessage) bool {
 	kind, value, _ := strings.Cut(check, "=")
+	if kind != "page" {
+		messages = slices.DeleteFunc(slices.Clone(messages), func(m timedMessage) bool { return strings.HasPrefix(m.text, "shop: still failing") })
+	}
 	if kind == "most" {
 		return len(messages) <= testutil.Value(strconv.Atoi(value))
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/admin/marks"
 	"github.com/logbraid/logbraid/internal/base/diagnostics"
 	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
@@ -55,7 +56,9 @@ type watcher struct {
 	rates        map[string]*rates     // by the group's Key
 	deaths       map[string]deaths     // by app
 	loops        map[string]*crashLoop // by the app that has died, also if the collector has logged that
-	recentDeaths outcome.RecentDeaths  // so that several reports of a death count once
+	mentions     map[string]*mention   // by the group's Key
+	marks        *marks.Watcher
+	recentDeaths outcome.RecentDeaths // so that several reports of a death count once
 	silences     silenceWatch
 	missed       missedRecords
 	explainer    explainer
@@ -91,6 +94,8 @@ func newWatcher(cfg Config) *watcher {
 		rates:        map[string]*rates{},
 		deaths:       map[string]deaths{},
 		loops:        map[string]*crashLoop{},
+		mentions:     map[string]*mention{},
+		marks:        marks.NewWatcher(stats.Dir),
 		groups:       groups.NewSet(cfg.Level),
 		commands:     commandsByGroup{},
 		commandCache: map[string]jobCommand{},
