@@ -34,6 +34,9 @@ func (g *Group) Identity() Identity {
 	return g.identity
 }
 
+// Placeholder returns a group with this identity, in place of one whose records are gone. It cannot be put into a Set.
+func (id Identity) Placeholder() *Group { return &Group{identity: id, Text: "(no longer in the log)"} }
+
 func shortHash(text string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(text))) }
 
 // Covers reports whether every record of the other group belongs to this one.

@@ -74,7 +74,7 @@ func (s *Set) Include(saved Group) {
 	saved.Messages = nil
 	if found := s.findOrAdd(&saved); found.IsError() || !saved.IsError() {
 		for _, level := range saved.Levels() {
-			found.addLevel(level)
+			found.AddLevel(level)
 		}
 	}
 }

@@ -23,13 +23,26 @@ func Find(ctx context.Context, dirs []string, id string) (*groups.Group, error) 
 	}
 	switch found := set.Sought(); len(found) {
 	case 0:
-		return nil, groups.UnknownIDError(id)
+		return findMuted(dirs, id)
 	case 1:
 		return found[0], nil
 	default:
 		return nil, fmt.Errorf("the ID %s is ambiguous; it stands for these groups:\n  %s  %s\n  %s  %s",
 			id, found[0].ID, found[0].Description(), found[1].ID, found[1].Description())
 	}
+}
+
+// findMuted lets the user end a mute whose group has left the log.
+func findMuted(dirs []string, id string) (*groups.Group, error) {
+	for _, dir := range dirs {
+		entries, _ := Load(dir) // a damaged file mutes nothing
+		for _, e := range entries {
+			if e.ID == id && len(e.Levels) > 0 {
+				return e.Placeholder(), nil
+			}
+		}
+	}
+	return nil, groups.UnknownIDError(id)
 }
 
 // ReadGroups returns all groups that could alert: those of the log, and those that its alerters remember.

@@ -32,6 +32,16 @@ type Entry struct {
 
 func (e Entry) isMute() bool { return !e.Until.IsZero() }
 
+// Placeholder returns the group of a mute, for when the log no longer has it.
+func (e Entry) Placeholder() *groups.Group {
+	g := e.Group.Placeholder()
+	g.ID, g.App = e.ID, e.App
+	for _, level := range e.Levels {
+		g.AddLevel(level)
+	}
+	return g
+}
+
 // Status returns what the entry says of its own group.
 func (e Entry) Status() Status {
 	if e.isMute() {

@@ -52,8 +52,8 @@ func RewriteCommandsFor(name, text string) string {
 			b.WriteString(prefix + "collector run")
 		case "demo":
 			b.WriteString(prefix + "embedded")
-		case "config", "drain", "errors", "exec", "fields", "healthcheck", "jobs", "join-token", "level", "logs", "otlp-env", "page",
-			"query", "serve", "stats", "tasks", "top", "verify":
+		case "config", "drain", "errors", "exec", "fields", "healthcheck", "jobs", "join-token", "level", "logs", "mute", "otlp-env",
+			"page", "query", "resolve", "serve", "stats", "tasks", "top", "verify":
 			b.WriteString(prefix + "collector " + command)
 		default: // "logbraid run", which no other program has, or the product's name in a sentence
 			b.WriteString("logbraid " + command)
