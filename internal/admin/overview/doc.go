@@ -11,6 +11,7 @@
 //	values.go              fields and their most common values
 //	directories.go         counters, verdict and files of directories, with or without a collector
 //	remote.go              the same, and the open tasks, through the status pages of other machines
+//	marks.go               their muted and resolved groups
 //	availability.go        which of those pages answer
 //	remote_verify.go       verifying a log through its page, on both sides
 //	context.go             the records around an error or a death
