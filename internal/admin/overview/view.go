@@ -39,6 +39,9 @@ type View struct {
 	// RunningOn names the hosts of collectors that run, if none answers here. Written and Completeness are those of the files.
 	RunningOn string `json:"running_on,omitempty"`
 
+	Incidents  []collector.Incident `json:"incidents,omitempty"`   // the open surges and crash loops
+	MarksNotes []string             `json:"marks_notes,omitempty"` // why Groups may lack marks
+
 	// P50 and P99 are the median and 99th-percentile latency from the log call to the file, over the newest records.
 	P50 time.Duration `json:"half"`
 	P99 time.Duration `json:"most"`
@@ -105,6 +108,7 @@ func (w *Watcher) View() View {
 		v.Headline, v.OK = r.Headline()
 		v.Started = r.Started
 		v.Log = r.Log
+		v.Incidents = r.Incidents
 		v.Written = r.Written + r.Foreign
 		v.Dropped = r.Dropped
 		v.Lost = r.Lost
@@ -137,6 +141,8 @@ func (w *Watcher) View() View {
 	list, evicted := w.groups.Snapshot()
 	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Onset.Compare(a.Onset), cmp.Compare(a.ID, b.ID)) })
 	v.Groups = list[:min(len(list), maxShownGroups)]
+	w.marks.Apply(v.Groups, now)
+	v.MarksNotes = w.marksNotes
 	v.TotalGroups = len(list) + evicted
 	w.lastView = v
 	return v

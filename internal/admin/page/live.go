@@ -44,16 +44,18 @@ const maxWorkers = 500
 type viewEvent struct {
 	overview.View
 	MissingParts []string `json:"missing_parts,omitempty"`
+	MarkCommand  string   `json:"mark_command,omitempty"`
 }
 
 func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
+	markCommand := overview.MarkCommand(p.watcher.Dirs)
 	for s := newEventStream(w); ; {
 		v := p.watcher.View()
 		if order := r.URL.Query().Get("sort"); order != "" {
 			v.Workers = overview.SortWorkers(v.Workers, order)
 		}
 		v.Workers = v.Workers[:min(len(v.Workers), maxWorkers)]
-		if s.send(viewEvent{v, p.watcher.Availability.Parts().Missing}) != nil {
+		if s.send(viewEvent{v, p.watcher.Availability.Parts().Missing, markCommand}) != nil {
 			return
 		}
 		select {

@@ -80,15 +80,15 @@ type valueCount struct {
 	Count uint64 `json:"count"`
 }
 
-func summarize(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	return readSummary(r, log, req, true)
+func (p *Page) summarize(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	return p.readSummary(r, log, req, true)
 }
 
-func summarizeWithoutFields(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	return readSummary(r, log, req, false)
+func (p *Page) summarizeWithoutFields(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	return p.readSummary(r, log, req, false)
 }
 
-func readSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
+func (p *Page) readSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
 	s := summary{Groups: []groupWithChart{}, Fields: []fieldStats{}}
 	var histogram histogram.Histogram
 	var values overview.FieldCounter
@@ -111,7 +111,10 @@ func readSummary(r *http.Request, log *reader.Log, req reader.Request, withField
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))
 	})
 	s.TotalGroups = len(list) + evicted
-	for _, g := range list[:min(len(list), maxShownGroups)] {
+	list = list[:min(len(list), maxShownGroups)]
+	marks, _ := overview.ReadMarks(r.Context(), p.watcher.Availability.Parts().Available, 0) // the view has the notes
+	marks.Apply(list, time.Now())
+	for _, g := range list {
 		s.Groups = append(s.Groups, groupWithChart{g, g.CountsPerBar(s.Chart)})
 	}
 	for _, f := range values.Fields() {

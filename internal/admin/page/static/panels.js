@@ -81,7 +81,11 @@ export function refreshPanels(again) {
   showRuns()
 }
 
+let hasView = false
+
 export function onView() {
+  if (!hasView && !live()) showWrong() // its commands come with the view
+  hasView = true
   if (isPressed() || !live()) return
   showPlot()
   showRuns()
@@ -177,7 +181,7 @@ function showWrong() {
   note("groups-note", [data.all_groups > groups.length ? `${groups.length} of ${count(data.all_groups)} groups`
     : groups.length ? counted(groups.length, "group") : nothing,
   since && `since ${clock(since, 16)}`, groups.length && partial && "of the records read"].filter(Boolean).join(" · "))
-  showGroups(groups, {range: range() || {from: 0, to: 1}, now: now(), live: live(), choose: g => go(() => {
+  showGroups(groups, {range: range() || {from: 0, to: 1}, now: now(), live: live(), markCommand: latest?.mark_command, choose: g => go(() => {
     if (g.id === state.get("group")) return state.delete("group")
     if (live() && since) state.set("since", iso(since))
     else if (live()) state.set("mode", "history")

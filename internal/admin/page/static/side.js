@@ -20,14 +20,31 @@ function differences(messages) {
 // when says how long ago something was in a live log, and when it was in the history.
 const when = (time, now, live) => live || time.startsWith("0001") ? ago(time, now) : clock(time)
 
+function markFact({state, at, until}) {
+  return state !== "muted" ? "resolved " + clock(at, 16) : until ? "muted until " + clock(until, 16) : "muted forever"
+}
+
+// commands shows how to resolve and mute a group. The page cannot do that itself: everyone who may read could silence the alerts.
+function commands(id, template) {
+  return make("div", "commands", make("small", "", "To resolve or mute it, run on the collector's machine:"),
+    ...[`resolve ${id}`, `mute ${id} --for 2h`].map(words => make("code", "", template.replace("COMMAND", words))))
+}
+
+function isCopyingCommand() {
+  const box = $("groups").querySelector(".chosen + .commands"), {anchorNode, isCollapsed} = getSelection()
+  return !isCollapsed && box?.contains(anchorNode) && box.previousSibling.dataset.key === state.get("group")
+}
+
 // showGroups lists groups, each with its records over the range of the chart. A click on one calls choose.
-export function showGroups(groups, {range, now, live, choose}) {
-  refill($("groups"), groups.map(g => {
+export function showGroups(groups, {range, now, live, choose, markCommand}) {
+  if (live && isCopyingCommand()) return // a new element would lose the selection
+  refill($("groups"), groups.flatMap(g => {
     const chosen = g.id === state.get("group"), messages = g.messages || []
     const title = make("p", "", visible(messages.length > 1 ? g.title.replace(/ \(and (\d+ )?other messages?\)$/, "") : g.title))
-    if (live && now - Date.parse(g.since) < 300000) title.prepend(make("span", "badge", Date.parse(g.since) - Date.parse(g.first) >= 3600000 ? "BACK" : "NEW"))
+    if (g.mark) title.prepend(make("span", "badge " + g.mark.state, g.mark.state.toUpperCase()))
+    else if (live && now - Date.parse(g.since) < 300000) title.prepend(make("span", "badge", Date.parse(g.since) - Date.parse(g.first) >= 3600000 ? "BACK" : "NEW"))
     const workers = g.workers.length > 3 ? g.workers.length + (g.workers.length < 50 ? " workers" : "+ workers") : g.workers.sort(natural).join(", ")
-    const facts = [when(g.last, now, live), g.logger, !g.title.includes(g.type) && g.type, g.status && "status " + g.status, g.where,
+    const facts = [when(g.last, now, live), g.mark && markFact(g.mark), g.logger, !g.title.includes(g.type) && g.type, g.status && "status " + g.status, g.where,
       workerName(g.worker_apps?.join() || g.app, workers)]
     const listed = messages.length < 2 ? [] : chosen ? messages : messages.slice(0, 3), texts = differences(listed)
     const rest = listed.length && g.count - listed.reduce((sum, m) => sum + m.count, 0)
@@ -40,7 +57,7 @@ export function showGroups(groups, {range, now, live, choose}) {
       make("small", "", ...facts.filter(Boolean).flatMap((fact, i) => [i ? " · " : "", make("bdi", "", visible(fact))])), sparkline(g.chart, range),
       ...listed.map((m, i) => message(m.count, texts[i])), rest ? message(rest, "other messages") : "")
     e.ariaPressed = chosen
-    return keyed(e, g.id)
+    return [keyed(e, g.id), ...chosen && markCommand ? [commands(g.id, markCommand)] : []]
   }))
 }
 
