@@ -67,8 +67,18 @@ func add(ctx context.Context, dir string, e Entry) (replaced, err error) {
 	if err := statefile.SaveJSON(path, file{fileVersion, entries}, fileMode); err != nil {
 		return nil, err
 	}
-	_ = os.Chmod(path, fileMode) // some file systems have no modes
+	if f, err := filesystem.Open(path); err == nil {
+		setMode(f, fileMode)
+		f.Close()
+	}
 	return replaced, nil
+}
+
+// setMode leaves a file alone that was opened through a symbolic link, since root may be at work in another user's directory.
+func setMode(f *os.File, mode fs.FileMode) {
+	if isOwnName, _ := filesystem.IsAtPath(f, f.Name()); isOwnName {
+		_ = f.Chmod(mode) // only its owner may, and some file systems have no modes
+	}
 }
 
 // withEntry appends an entry, and removes those that it replaces. A mute replaces no resolve, which may still have to alert.
@@ -87,11 +97,11 @@ func withEntry(entries []Entry, e Entry) ([]Entry, error) {
 
 // lock waits until no other command changes the file. The kernel releases the lock of a command that is killed.
 func lock(ctx context.Context, dir string) (*os.File, error) {
-	f, err := filesystem.OpenFile(layout.StatePath(dir, layout.MarksLockFile), os.O_CREATE|os.O_RDWR, lockMode)
+	f, err := filesystem.OpenFile(layout.StatePath(dir, layout.MarksLockFile), os.O_CREATE|os.O_RDWR, fileMode)
 	if err != nil {
 		return nil, err
 	}
-	_ = f.Chmod(lockMode) // only its owner may
+	setMode(f, lockMode)
 	ctx, cancel := awake.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	for {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -98,6 +99,19 @@ func TestStoppedCommandDoesNotBlockOthersForever(t *testing.T) {
 			t.Errorf("got %v, want a timeout", err)
 		}
 	})
+}
+
+func TestLinkedLockKeepsItsMode(t *testing.T) {
+	dir := newLog(t)
+	target := filepath.Join(dir, layout.DefaultLog)
+	if err := os.Symlink(target, layout.StatePath(dir, layout.MarksLockFile)); err != nil {
+		t.Skipf("on Windows a test cannot always create a link: %v", err)
+	}
+	before, _ := os.Stat(target)
+	resolve(t, dir, groupOf(login("alice")))
+	if after, _ := os.Stat(target); after.Mode() != before.Mode() {
+		t.Errorf("the link's target has the mode %v, want %v", after.Mode(), before.Mode())
+	}
 }
 
 func TestFullFileDropsNoMute(t *testing.T) {
