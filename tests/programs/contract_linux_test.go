@@ -180,7 +180,7 @@ func TestContractLimitsAreDocumented(t *testing.T) {
 // notEntryPoints start no program and write no job.
 var notEntryPoints = []string{
 	"cmd/logbraid", "alert", "config", "drain", "errors", "fields", "healthcheck", "jobs", "join-token", "level", "logs", "mute",
-	"otlp-env", "page", "query", "resolve", "serve", "stats", "tasks", "top", "verify",
+	"otlp-env", "page", "query", "resolve", "serve", "stats", "table", "tasks", "top", "verify",
 }
 
 // A new command, program or function that makes a master needs a column, or a place in notEntryPoints.

@@ -82,6 +82,8 @@ func (g generator) command(i int) []string {
 		"errors" + g.oneOf("", "|--new", "|--level|fatal", "|"+group, "|"+group),
 		"query" + g.selection() + g.oneOf("|count", "|sum(gain)|p90(gain)", "|distinct(trial)|last(route)|share(level>=warn)") +
 			g.oneOf("", "|--by|worker", "|--by|logbraid_job,level", "|--every|1s|--json", "|--related|trial", lookup+"|--by|owner"),
+		"table|" + g.oneOf("trial", "run,trial", "route") + g.selection() +
+			g.oneOf("", "|--json", "|--sort|gain|--limit|2|--per|logbraid_job", "|--related|route", lookup+"|--columns|owner,errors"),
 		"fields" + g.selection() + g.oneOf("", "|--json"),
 		"jobs" + g.oneOf("", "|--failed", "|--app|etl", "|-n|2", "|--since|"+g.oneOf(g.times...)) + g.oneOf("", "|--json", "|--csv"),
 		g.oneOf("verify", "verify|--all", "verify|--all|--full", "verify|--partial", "verify|--filtered", "verify|--json", "tasks"),

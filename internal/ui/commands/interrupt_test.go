@@ -136,6 +136,7 @@ func TestSignalWhileReadingAPipe(t *testing.T) {
 		"logs --sort n":    true,
 		"errors":           true,
 		"query":            true,
+		"table n":          true,
 		"fields":           true,
 		"jobs":             true,
 	} {

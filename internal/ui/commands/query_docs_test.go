@@ -61,17 +61,11 @@ func TestSearchGuideExamples(t *testing.T) {
 	t.Parallel()
 	page, joins := cutSection(t, repositoryFile(t, "docs/guides/search.md"), "Joins: DuckDB and pandas")
 	page, remote := cutSection(t, page, "Read from another machine")
-	page, lookups := cutSection(t, page, "Combine fields of different records")
 	sh := sampleShell(t)
 	blocks := shellListings(t, page+repositoryFile(t, "docs/reference/query.md"))
 	blocks[0], blocks[1] = blocks[1], blocks[0] // the page shows a result before its set-up
-	sh.Run(append(blocks, shellListings(t, lookups)[1])...)
+	sh.Run(blocks...)
 
-	t.Run("lookup", func(t *testing.T) {
-		sh := newManualShell(t, map[string]string{"--lookup": `^fast +sum.gain.\n +10 +10.5\n +11 +7.5\n$`})
-		tradingJob(t, sh.Dir, 1, func() {})
-		sh.Run(shellListings(t, lookups)[0])
-	})
 	t.Run("NATS", func(t *testing.T) {
 		sh := newManualShell(t, nil)
 		m, log := startJob(sh)
