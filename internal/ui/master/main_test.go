@@ -67,14 +67,29 @@ func TestDemoSummaryMatchesLog(t *testing.T) {
 	}
 
 	// A second run appends to the same files.
-	if code, stdout, stderr = run(t, dir, "--trials", "4"); code != 0 || !strings.Contains(stdout, "each once and in order") {
+	if code, stdout, stderr = run(t, dir, "--trials", "8"); code != 0 || !strings.Contains(stdout, "each once and in order") {
 		t.Errorf("second run: exit code %d\n%s%s", code, stdout, stderr)
 	}
+	checkBestTrials(t, dir, stdout)
 	if again := readLog(t, dir); len(again) <= len(all) {
 		t.Errorf("%d lines after the second run, %d after the first", len(again), len(all))
 	}
 	if err := leftovers(dir); err != nil {
 		t.Error(err)
+	}
+}
+
+// checkBestTrials checks that a demo's output ends with a command, and with the five rows that this command prints.
+func checkBestTrials(t *testing.T, dir, stdout string) {
+	t.Helper()
+	_, listing, _ := strings.Cut(stdout, " table trial ")
+	flags, rows, _ := strings.Cut(listing, "\n")
+	table := exec.Command(harness.Program(t, "logbraid"), append([]string{"table", "trial"}, strings.Fields(flags)...)...)
+	table.Dir = dir
+	want, err := table.CombinedOutput()
+	got := strings.Fields(rows)
+	if err != nil || len(got) != (1+5)*5 || !slices.Equal(got, strings.Fields(string(want))) { // headings and five rows, of five columns
+		t.Errorf("the demo ends with\n%s\nand its command prints (error %v)\n%s", stdout, err, want)
 	}
 }
 
