@@ -71,6 +71,7 @@ func measures() []Measure {
 		{"listing", "logbraid tasks with 100 workers", listTasks},
 		{"idle", "1,000 idle workers", idleWorkersCost},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
+		{"table", "\"logbraid table\" beside a count and DuckDB on 500 MB, and with ten times the rows", tableCost},
 		{"release", "throughput beside that of -release", writeAgainstRelease},
 		{"release-direct", "throughput, start and end of Go workers without a master, beside those of -release", directAgainstRelease},
 		{"release-latency", "latency beside that of -release", latencyAgainstRelease},

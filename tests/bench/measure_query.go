@@ -30,16 +30,12 @@ func groupBy(ctx context.Context, b *Bench) (results []Result, err error) {
 	if err != nil {
 		return nil, err
 	}
-	duckDB, log := *duckDBPath, filepath.Join(b.Dir, "trades.jsonl")
-	defer os.Remove(log)
-	if duckDB == "" {
-		duckDB = filepath.Join(b.Dir, "duckdb")
-		build := exec.CommandContext(ctx, "go", "-C", "../duckdb", "build", "-o", duckDB, ".")
-		build.Env = append(os.Environ(), "CGO_ENABLED=1")
-		if out, err := build.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("build ../duckdb: %w: %s", err, out)
-		}
+	duckDB, err := b.duckDB(ctx)
+	if err != nil {
+		return nil, err
 	}
+	log := filepath.Join(b.Dir, "trades.jsonl")
+	defer os.Remove(log)
 	commands := [][]string{
 		{logbraid, "query", "count", "sum(gain)", "--by", "trial", "--csv", "--dir", log},
 		{duckDB, "-csv", "-c", "SELECT trial, count(*), sum(gain) FROM read_ndjson('" + log + "') GROUP BY trial ORDER BY trial"},
@@ -74,6 +70,20 @@ func groupBy(ctx context.Context, b *Bench) (results []Result, err error) {
 			Result{What: fmt.Sprintf("%d MB, memory of a search, MB", mb), Got: c[2].memory, Limit: 100, AtMost: true, Detail: "largest resident size"}.terminalOnly())
 	}
 	return results, nil
+}
+
+// duckDB returns the path of DuckDB's shell, which it builds unless -duckdb names one.
+func (b *Bench) duckDB(ctx context.Context) (string, error) {
+	if *duckDBPath != "" {
+		return *duckDBPath, nil
+	}
+	path := filepath.Join(b.Dir, "duckdb")
+	build := exec.CommandContext(ctx, "go", "-C", "../duckdb", "build", "-o", path, ".")
+	build.Env = append(os.Environ(), "CGO_ENABLED=1")
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build ../duckdb: %w: %s", err, out)
+	}
+	return path, nil
 }
 
 func sameSums(a, b []string) bool {
