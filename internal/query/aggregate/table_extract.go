@@ -19,17 +19,22 @@ type tableBatch struct {
 	derived   *filter.DerivedFields
 	trailer   jsonline.TrailerScanner
 	readsEnds bool // a named field may be in a line's head or trailer
+	queue     recordQueue
 
-	text    []byte // the lines, the names of nested fields, and the keys; everything below points into it
-	records []tableRecord
+	// These are for the current line.
+	text    []byte // the line with its derived fields, the names of nested fields, and the keys
 	members []member
 }
 
 // A tableRecord is a record that counts in a table.
 type tableRecord struct {
-	line     []byte
-	keys     []byte   // a line for each row that it belongs to: the job and the key's values as JSON, with tabs between them
-	members  []member // the program's fields
+	recordFacts
+	line    []byte   // only as far as its time, unless it is an error
+	keys    []byte   // a line for each row that it belongs to: the job and the key's values as JSON, with tabs between them
+	members []member // the program's fields
+}
+
+type recordFacts struct {
 	origin   origin
 	isError  bool
 	namesJob bool           // the ID of its run has that of a job
@@ -48,22 +53,17 @@ func newTableBatch(t *table, derived *filter.DerivedFields) *tableBatch {
 
 // Flush adds the batch to the table.
 func (b *tableBatch) Flush() error {
-	for i := range b.records {
-		b.table.addRecord(&b.records[i])
-	}
-	b.text, b.records, b.members = b.text[:0], b.records[:0], b.members[:0]
+	b.queue.drain(b.table.addRecord)
 	return b.table.checkLimits()
 }
 
 // Add adds a line to the batch. It returns false if the line is invalid.
 func (b *tableBatch) Add(line []byte) (valid bool) {
-	start, first := len(b.text), len(b.members)
+	b.text, b.members = b.text[:0], b.members[:0]
 	if b.derived != nil {
 		b.text = b.derived.Append(b.text, line)
-	} else {
-		b.text = append(b.text, line...)
+		line = b.text
 	}
-	line = b.text[start:]
 	head, valid := jsonline.ScanHead(line)
 	if !b.trailer.Scan(line) {
 		b.trailer = jsonline.TrailerScanner{}
@@ -71,16 +71,17 @@ func (b *tableBatch) Add(line []byte) (valid bool) {
 	if !valid || !b.split(line, head.RestOffset) {
 		return false
 	}
-	r := tableRecord{line: line, members: b.members[first:], isError: record.Level(head.Level) >= record.Error}
+	r := tableRecord{line: line[:len(jsonline.HeadOpen)+jsonline.TimeLen], members: b.members}
 	own := isOwn(&head, line)
-	if r.isError {
+	if record.Level(head.Level) >= record.Error {
+		r.line, r.isError = line, true
 		parsed, _ := record.Parse(line) // the line is valid
 		if death, ok := outcome.DeathOf(&parsed); ok {
 			r.death = &death
 		}
 		own = own || r.death != nil || outcome.IsUncaughtException(&parsed)
 	}
-	start = len(b.text)
+	start := len(b.text)
 	switch {
 	case !own || b.table.readsRows():
 		b.addKey(b.trailer.Trailer, r.members)
@@ -93,7 +94,7 @@ func (b *tableBatch) Add(line []byte) (valid bool) {
 	r.keys = b.text[start:]
 	r.namesJob = len(wire.JobOf(b.trailer.Run)) > 0
 	r.origin = origin{app: uint32(maphash.Bytes(b.table.seed, b.trailer.App)), run: uint32(maphash.Bytes(b.table.seed, b.trailer.Run))}
-	b.records = append(b.records, r)
+	b.queue.push(&r)
 	return true
 }
 
