@@ -78,7 +78,7 @@ func TestTableFitsTerminal(t *testing.T) {
 	}{
 		{200, "", "trial score optimizer learning_rate epoch training_loss start duration records errors last_error", ""},
 		{80, "", "trial score optimizer learning_rate epoch errors last_error", "training_loss, start, duration, records"},
-		{50, "--sort training_loss", "trial training_loss errors last_error", "score, optimizer, learning_rate, epoch, start, duration, records"},
+		{56, "--sort training_loss", "trial training_loss errors last_error", "score, optimizer, learning_rate, epoch, start, duration, records"},
 		{50, "--where trial=1", "trial score optimizer learning_rate epoch", "training_loss, start, duration, records, errors"},
 		{25, "--columns score,optimizer,learning_rate", "trial score optimizer", "learning_rate"},
 	} {

@@ -12,7 +12,7 @@ import (
 )
 
 // minErrorWidth is how much of the last error's text is worth more than the program's columns.
-const minErrorWidth = 20
+const minErrorWidth = 24
 
 // ForText returns a table with short headings and times. If width is not 0, the table fits a terminal of that width, and omitted
 // has the headings of the columns that it lacks. It changes the rows of r.
