@@ -60,6 +60,29 @@ type database struct {
 	Secret         any    `json:"s,omitempty"`
 }
 
+type botSettings struct {
+	Name, PageToken, Token, NextToken string
+	More                              map[string]string
+}
+
+func (s botSettings) String() string { return s.Name }
+
+func TestStructWithStringMethodHidesEveryToken(t *testing.T) {
+	type transfer struct{ Token, PageToken string }
+	settings := botSettings{Name: "shop", PageToken: "p", Token: "t", More: map[string]string{"verify_token": "v"}}
+	const hidden = `{"Name":"shop","PageToken":"!HIDDEN","Token":"!HIDDEN","NextToken":"","More":{"verify_token":"!HIDDEN"}}`
+	checkHiding(t, map[string]hidingCase{
+		"String method":  {settings, hidden},
+		"plain struct":   {transfer{"USDC", "p"}, `{"Token":"USDC","PageToken":"p"}`},
+		"nested pointer": {[]*transfer{{"USDC", "p"}}, `[{"Token":"USDC","PageToken":"p"}]`},
+		"after one":      {twoValues{settings, transfer{"USDC", "p"}}, `{"A":` + hidden + `,"B":{"Token":"USDC","PageToken":"p"}}`},
+	})
+	got := string(appendValueIn(nil, settings, scope{entry: jsonEntry(true)}))
+	if strings.Contains(got, hiddenMarker) {
+		t.Errorf("got %s, want the tokens that a JSON logger prints", got)
+	}
+}
+
 func TestCredentialsThatFmtPrintsAreStored(t *testing.T) {
 	db := database{Host: "h", Password: "p"}
 	checkHiding(t, map[string]hidingCase{
