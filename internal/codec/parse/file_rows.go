@@ -2,102 +2,107 @@ package parse
 
 import (
 	"bytes"
+	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// "logbraid query --json" writes one array, with each row on a line of its own. A FileParser makes a record of each row, so that
-// queries chain. The columns keep their names: a row of "--by worker" has that worker, and a column "event" is not the message.
+// A FileParser makes a record of each object in a JSON array, so that "logbraid query --json" can feed another query. The columns
+// of such a row keep their names: a row of "--by worker" has that worker, and a column "event" is not the message.
 
-// rowStart is how each row begins. An object that is not indented is a record of a program, even if the program's log is one array.
-const rowStart = "  {"
-
-// A rowsState says where a FileParser is in such a text. Only a text that begins with an array has rows, and only within its arrays.
-type rowsState uint8
-
-const (
-	rowsUndecided rowsState = iota // the text has had only brackets
-	rowsInArray
-	rowsAfterArray // another array may follow
-	rowsAbsent
-)
-
-// MayBeRows reports whether a text with this beginning may be the rows of a query. A FileParser must read those from the start.
+// MayBeRows reports whether a text with this beginning may be an array of objects. A FileParser must read that from the start.
 func MayBeRows(head []byte) bool {
-	first, _, _ := bytes.Cut(bytes.TrimPrefix(head, []byte("\ufeff")), []byte("\n"))
-	first = bytes.TrimRight(first, "\r")
-	return string(first) == "[" || string(first) == "[]"
+	rest, isArray := bytes.CutPrefix(bytes.TrimSpace(bytes.TrimPrefix(head, []byte(byteOrderMark))), []byte("["))
+	rest = bytes.TrimSpace(rest)
+	return isArray && (len(rest) == 0 || rest[0] == '{' || rest[0] == ']')
 }
 
-// HasRows reports whether the text is the rows of a query, which need no timestamps.
-func (f *FileParser) HasRows() bool { return f.rows == rowsInArray || f.rows == rowsAfterArray }
+// HasRows reports whether the text is rows, which need no timestamps.
+func (f *FileParser) HasRows() bool { return f.arrays.isConfirmed && !f.hasRecordArray }
 
-// handleLine takes a line from the splitter, and passes it to the pipeline unless it belongs to an array of rows.
-func (f *FileParser) handleLine(line []byte, part int) {
-	if f.rows == rowsAbsent || part > 0 || !f.takeLineOfRows(line) {
-		f.releaseBrackets()
-		f.pipeline.handleLine(line, part)
+// ReleaseRows emits the rows of an array on the first line without waiting for the end. It is for a file that is followed.
+func (f *FileParser) ReleaseRows() {
+	if MayBeRows(f.lineEnds.sample) {
+		f.feed(nil, true)
 	}
+	f.arrays.releaseArrays()
 }
 
-// releaseBrackets treats the held lines as text, since no row has followed them. A program may have printed an empty list.
-func (f *FileParser) releaseBrackets() {
-	for _, line := range f.brackets {
-		f.pipeline.handleLine([]byte(line), 0)
+// Err returns [ErrRowTooLarge] if the parser ignores the rest of the text, or else nil.
+func (f *FileParser) Err() error {
+	if f.arrays.state == rowTooLarge {
+		return ErrRowTooLarge
 	}
-	f.brackets = nil
-	if f.rows == rowsUndecided {
-		f.rows = rowsAbsent
+	return nil
+}
+
+// handleElement emits an object of an array as one record, and reports false if it is no JSON.
+func (f *FileParser) handleElement(raw []byte) bool {
+	var o object
+	raw = toValidUTF8(raw)
+	members, isValid := o.scan(make([]jsonMember, 0, 24), raw)
+	if !isValid {
+		quoted, found := quoteNonFinite(raw)
+		return found && f.handleElement(quoted)
 	}
-}
-
-// endRows is for the end of the text. Empty arrays there are results without rows.
-func (f *FileParser) endRows() {
-	if len(f.brackets) > 0 && !f.hasOpeningBracket() {
-		f.rows, f.brackets = rowsAfterArray, nil
+	f.arrays.isConfirmed = true // HasRows must be true before the first row is emitted
+	isRecord := false
+	_ = guard.Run(func() { isRecord = o.isLogRecord(members) }) // after a panic it is a row
+	f.hasRecordArray = f.hasRecordArray || isRecord
+	if isRecord || !f.emitRow(members) {
+		f.pipeline.handleLine(jsonline.AppendCompact(nil, raw), 0)
 	}
-	f.releaseBrackets()
+	return true
 }
 
-func (f *FileParser) hasOpeningBracket() bool {
-	return len(f.brackets) > 0 && f.brackets[len(f.brackets)-1] == "["
-}
-
-// takeLineOfRows reports whether a line may be a bracket of an array or is a row, and emits the row.
-func (f *FileParser) takeLineOfRows(line []byte) bool {
-	switch {
-	case f.rows == rowsInArray && string(line) == "]":
-		f.rows = rowsAfterArray
-		return true
-	case f.rows == rowsInArray, f.hasOpeningBracket():
-		return hasPrefix(line, rowStart) && f.emitRow(line)
-	case string(line) == "[", string(line) == "[]":
-		f.brackets = append(f.brackets, string(line))
-		return true
+// isLogRecord reports whether an object is from a program's log, which may be one array too. It needs two of time, level and
+// message under keys that are not a query's, or all three and one such key.
+func (o *object) isLogRecord(members []jsonMember) bool {
+	isLoggerKey := func(m jsonMember) bool {
+		isHead := m.index >= 0 && isHeadSlot(jsonKeys[m.index].slot)
+		return isHead && !jsonline.IsReservedKey(m.key) && string(m.key) != "event"
 	}
-	return false
-}
-
-// emitRow emits a line as a record, and reports whether it is a row.
-func (f *FileParser) emitRow(line []byte) bool {
-	// If the row has a time, that replaces this one. A null cell stands for records that lacked the field.
-	object := append(f.fallbackTime().UTC().AppendFormat([]byte(jsonline.HeadOpen), jsonline.TimeLayout), '"')
-	isRow := jsonline.ScanObject(bytes.TrimSuffix(line, []byte(",")), func(key, value []byte) {
-		if string(value) != "null" {
-			object = append(append(append(append(object, `,"`...), key...), `":`...), value...)
+	if !slices.ContainsFunc(members, isLoggerKey) {
+		return false
+	}
+	o.fillSlots()
+	evidence := 0
+	for _, m := range members {
+		if !o.hasFilledSlot(m) || !isHeadSlot(jsonKeys[m.index].slot) {
+			continue
 		}
-	})
-	if !isRow {
-		return false
+		evidence++
+		if isLoggerKey(m) {
+			evidence++
+		}
 	}
-	converted, valid := jsonline.AppendCanonical(nil, append(object, '}'))
-	if !valid {
-		return false
+	return evidence >= 4
+}
+
+func isHeadSlot(s slot) bool { return s == slotTime || s == slotLevel || s == slotMsg }
+
+// emitRow emits a row as a record. It reports false if a column such as time or level has a value that a record cannot have.
+func (f *FileParser) emitRow(columns []jsonMember) bool {
+	row := f.row[:0]
+	hasTime := false
+	for _, c := range columns {
+		if string(c.value) != "null" { // which stands for records that lacked the field
+			row = append(append(jsonline.AppendQuoted(append(row, ','), c.key), ':'), c.value...)
+			hasTime = hasTime || string(c.key) == "time"
+		}
 	}
-	f.rows, f.brackets = rowsInArray, nil
+	if !hasTime {
+		row = append(f.fallbackTime().UTC().AppendFormat(append(row, `,"time":"`...), jsonline.TimeLayout), '"')
+	}
+	row[0] = '{'
+	f.row = append(row, '}')
 	f.pipeline.joiner.flush()
 	f.releaseUndated() // a row that waited for a timestamp would lose its identity
-	f.line = converted
-	f.emitPassedThrough()
-	return true
+	var isRow bool
+	f.line, isRow = jsonline.AppendCanonical(f.line[:0], f.row)
+	if isRow {
+		f.emitPassedThrough()
+	}
+	return isRow
 }

@@ -57,6 +57,7 @@ func isDatedRecord(line []byte) bool {
 	}
 	now := time.Now()
 	probe := NewFileParser(func() time.Time { return now }, func([]byte) {})
+	probe.arrays.state = withoutRows
 	probe.Feed(line)
 	probe.End()
 	return probe.HasTimestamp() && !probe.HasEnvelopes()
@@ -65,6 +66,7 @@ func isDatedRecord(line []byte) bool {
 // StartAt prepares a new FileParser for text that begins with first, a result of FindRecordStart. The parser calls readSkipped for
 // each next piece of the text before that line, as far as it needs them. An empty piece is the end.
 func (f *FileParser) StartAt(first []byte, readSkipped func() []byte) {
+	f.arrays.state = withoutRows
 	j := &f.pipeline.joiner
 	j.skipped = &skippedText{read: readSkipped, parser: NewFileParser(f.timestamps.modTime, func([]byte) {})}
 	j.skipped.parser.joinsOnly = true

@@ -49,7 +49,7 @@ func (s Source) LastTime() *time.Time {
 	return s.last.Load()
 }
 
-// HasRows reports whether a Read has met a row of "query --json". It does so before that row is shown.
+// HasRows reports whether a Read has met a row of a JSON array. It does so before that row is shown.
 func (s Source) HasRows() bool { return s.rows.Load() }
 
 // Jobs counts all records. A pipe may carry the start and end records of jobs.
