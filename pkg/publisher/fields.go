@@ -83,6 +83,7 @@ func (r *run) addContextFields(line *encode.Line, ctx context.Context, groups []
 	}
 	if contextAttrs := r.cfg.ContextAttrs; contextAttrs != nil {
 		attrs := replace.Attrs(groups, contextAttrs(ctx))
+		line.OpenLayer()
 		line.Attrs(attrs)
 		if line.CloseGroups() { // queries and the export look for a trace outside of them
 			for i, a := range attrs {

@@ -112,15 +112,15 @@ func TestSlogGroupsAndAttrs(t *testing.T) {
 	right.Info("m")
 	base.Info("m", "a", 5)
 	got := c.records(t, p)
-	if s := fmt.Sprint(got[0]["g"]); s != "map[b:2 c:3 logger:stays a field logger#2:stays as well]" {
-		t.Errorf("g is %s, want map[b:2 c:3 logger:stays a field logger#2:stays as well]", s)
+	if s := fmt.Sprint(got[0]["g"]); s != "map[b:2 c:3 logger:stays as well logger#2:stays a field]" {
+		t.Errorf("g is %s, want map[b:2 c:3 logger:stays as well logger#2:stays a field]", s)
 	}
 	testutil.CheckFields(t, got[0], map[string]any{"a": "1", "logger": "", "h": nil})
 	if s := fmt.Sprint(got[1]["h"]); s != "map[c:4]" {
 		t.Errorf("h is %s, want map[c:4]", s)
 	}
 	testutil.CheckFields(t, got[2], map[string]any{"a": "1", "h": nil, "g": nil})
-	testutil.CheckFields(t, got[3], map[string]any{"a": "1", "a#2": "5"})
+	testutil.CheckFields(t, got[3], map[string]any{"a": "5", "a#2": "1"})
 }
 
 func TestSlogWithAttrsCopiesItsArgument(t *testing.T) {

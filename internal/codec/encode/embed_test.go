@@ -71,7 +71,7 @@ func TestEmbedOptionMatchesEncodingJSON(t *testing.T) {
 
 func TestEmbedOptionLosesAndRevealsNothing(t *testing.T) {
 	checkHiding(t, map[string]hidingCase{
-		"repeated key": {structWith("", 1, ",embed", map[string]int{"A": 2}), `{"A":1,"A#2":2}`},
+		"repeated key": {structWith("", 1, ",embed", map[string]int{"A": 2}), `{"A#2":1,"A":2}`},
 		"no object":    {structWith("", 1, ",embed", json.RawMessage(`[2]`)), `{"A":1,"B":[2]}`},
 		"LogValue":     {structWith(",embed", maskedTenant{"t"}), `{"A":"***"}`},
 		"mutex":        {structWith(",embed", &withMutex{Counts: map[string]int{}}), `{"Name":"","Counts":"!HIDDEN"}`},

@@ -5,9 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
-	"unsafe"
-
-	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // keys tracks the keys used in a record and in its open groups, so that no object has a duplicate. A few keys are searched
@@ -22,6 +19,8 @@ type keys struct {
 type group struct {
 	start int // offset of its key in the line
 	base  int // index in names of its first member's key
+
+	hasRepeats bool // only for findRepeats
 }
 
 type scopedKey struct {
@@ -43,28 +42,40 @@ func (k *keys) claimUnique(key string) string {
 	if !utf8.ValidString(key) {
 		key = string([]rune(key)) // as it will be encoded
 	}
-	name := key
-	for suffix := 2; k.hasKey(name); suffix++ {
+	if k.hasKey(key) {
+		key = k.NumberedKey(key)
+	}
+	k.claim(key, len(k.groups))
+	return key
+}
+
+// NumberedKey returns the first of key#2, key#3... that is free in the innermost group.
+func (k *keys) NumberedKey(key string) string {
+	for suffix := 2; ; suffix++ {
 		if len(k.index) > 0 {
 			at := scopedKey{len(k.groups), key}
-			k.index[at]++
-			suffix = k.index[at]
+			suffix = max(suffix, k.index[at]+1)
+			k.index[at] = suffix
 		}
-		name = key + "#" + strconv.Itoa(suffix)
+		if name := key + "#" + strconv.Itoa(suffix); !k.hasKey(name) {
+			return name
+		}
 	}
-	k.claim(name, len(k.groups))
-	return name
 }
 
 func (k *keys) hasKey(name string) bool {
 	if len(k.index) > 0 {
 		return k.index[scopedKey{len(k.groups), name}] > 0
 	}
-	base := 0
+	return slices.Contains(k.names[k.groupBase():], name)
+}
+
+// groupBase returns the index in names of the innermost group's first key.
+func (k *keys) groupBase() int {
 	if n := len(k.groups); n > 0 {
-		base = k.groups[n-1].base
+		return k.groups[n-1].base
 	}
-	return slices.Contains(k.names[base:], name)
+	return 0
 }
 
 func (k *keys) claim(name string, depth int) {
@@ -114,39 +125,6 @@ func (k *keys) release(base, depth int) {
 		}
 	}
 	k.names = k.names[:base]
-}
-
-// renameDuplicateKeys renames repeated keys in the valid, compact JSON value b[at:].
-func renameDuplicateKeys(b []byte, at int) []byte {
-	if b[at] != '{' && b[at] != '[' {
-		return b
-	}
-	scratch := GetLine()
-	defer scratch.Free()
-	scratch.reset()
-	scratch.buf = append(scratch.buf, b[at:]...)
-	b = b[:at]
-	text := scratch.buf
-	start := 0 // of the bytes that have yet to be appended
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '{':
-			scratch.pushGroup(0)
-		case '}':
-			scratch.popGroup(false)
-		case '"':
-			end, _ := jsonline.ScanValue(text, i, 1)
-			if text[end] == ':' {
-				key := unsafe.String(&text[i+1], end-i-len(`""`)) // compact text has one spelling for each key
-				if name := scratch.claimUnique(key); name != key {
-					b = append(append(b, text[start:i+1]...), name...)
-					start = end - 1
-				}
-			}
-			i = end - 1
-		}
-	}
-	return append(b, text[start:]...)
 }
 
 // CloneKeys copies the keys that l references, so that more fields can be added after the bytes that they alias have been

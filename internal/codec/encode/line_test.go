@@ -248,6 +248,7 @@ func TestDuplicateKeysAreNotQuadratic(t *testing.T) {
 	l := GetLine()
 	defer l.Free()
 	l.Start(testTime, record.Info, "", "")
+	l.OpenLayer()
 	for range 30000 {
 		l.Int("k", 1)
 		l.OpenGroup("g")
@@ -286,9 +287,9 @@ func TestFieldPrefix(t *testing.T) {
 		{"nil", func(l *Line) { l.AddPrefix(nil) }, ``},
 		{"one", func(l *Line) { l.AddPrefix(p); l.Int("a", 3) }, `,"a":1,"a#2":3,"error":"e","stack":"s","caller":"c.go:1"`},
 		{"two", func(l *Line) { l.AddPrefix(q); l.Int("x", 2); l.CloseGroup(); l.Int("g", 3); l.Int("a", 4) },
-			`,"a":1,"a#2":2,"g":{"x":1,"x#2":2},"g#2":3,"a#3":4,"error":"e","stack":"s","caller":"c.go:1"`},
-		{"open and empty", func(l *Line) { l.AddPrefix(r) }, `,"a":1,"a#2":2,"g":{"x":1},"error":"e","stack":"s","caller":"c.go:1"`},
-		{"open", func(l *Line) { l.AddPrefix(r); l.Str("y", "z"); l.Stack("t") }, `,"a":1,"a#2":2,"g":{"x":1,"h":{"y":"z"}},"error":"e","stack":"t","caller":"c.go:1"`},
+			`,"a#2":1,"a":2,"g":{"x":1,"x#2":2},"g#2":3,"a#3":4,"error":"e","stack":"s","caller":"c.go:1"`},
+		{"open and empty", func(l *Line) { l.AddPrefix(r) }, `,"a#2":1,"a":2,"g":{"x":1},"error":"e","stack":"s","caller":"c.go:1"`},
+		{"open", func(l *Line) { l.AddPrefix(r); l.Str("y", "z"); l.Stack("t") }, `,"a#2":1,"a":2,"g":{"x":1,"h":{"y":"z"}},"error":"e","stack":"t","caller":"c.go:1"`},
 	} {
 		if got := body(t, c.build); got != c.want {
 			t.Errorf("%s\n got %s\nwant %s", c.name, got, c.want)

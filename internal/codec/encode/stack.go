@@ -13,14 +13,16 @@ import (
 )
 
 // saveFieldStack saves the stack trace in a field's value, as the fallback for a record without an explicit one. The field itself
-// is stored as usual. The first trace wins, except that bytes under the key "stack" override any other.
+// is stored as usual. The first trace wins, except that bytes under the key "stack" override any other, and so does an error
+// that displaces the record's error.
 func (l *Line) saveFieldStack(key string, v any) {
 	switch v := v.(type) {
 	case error:
-		if len(l.stack)+len(l.fieldStack) == 0 {
+		displacesError := key == "error" && len(l.groups) == 0 && len(l.err) > 0 && l.layer.takesError
+		if len(l.stack) == 0 && (len(l.fieldStack) == 0 || displacesError) {
 			budget := maxWrapped
 			if stack := innermostStack(v, &budget, printedFrames); stack != "" {
-				l.fieldStack = jsonline.AppendString(l.fieldStack, stack)
+				l.fieldStack = jsonline.AppendString(l.fieldStack[:0], stack)
 			}
 		}
 	case []byte:

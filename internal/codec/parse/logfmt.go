@@ -25,7 +25,7 @@ func readLogfmt(line []byte) (h head, ok bool) {
 	}
 }
 
-// takePair fills an empty part of the head from p, and reports whether it did. It does not parse the time.
+// takePair fills the logger or an empty part of the head from p, and reports whether it did. It does not parse the time.
 func (h *head) takePair(p textline.Pair) bool {
 	switch slot := p.StandardKey(); {
 	case slot == "level" && h.level == 0:
@@ -34,7 +34,7 @@ func (h *head) takePair(p textline.Pair) bool {
 	case slot == "time" && !h.hasTime && textline.ScanTime(p.Value()) > 0:
 		h.hasTime, h.rawTime = true, p.Value()
 		return true
-	case slot == "logger" && h.logger == nil:
+	case slot == "logger":
 		h.logger = p.Value()
 		return true
 	}
@@ -76,8 +76,13 @@ func (h head) addFields(dst *encode.Line, line []byte) {
 // addPairs adds the pairs of a logfmt line as fields, except those that are its head or its message.
 func addPairs(dst *encode.Line, line []byte) {
 	var taken head
+	dst.OpenLayer()
 	for p, rest, ok := textline.CutPair(toValidUTF8(withoutLeadingControls(line))); ok; p, rest, ok = textline.CutPair(rest) {
-		switch key := unsafeString(p.Key); {
+		key := unsafeString(p.Key)
+		if key == "logger" && taken.logger != nil {
+			dst.Str(dst.NumberedKey(key), unsafeString(taken.logger))
+		}
+		switch {
 		case taken.takePair(p), p.StandardKey() == "msg":
 		case key == "caller":
 			caller := unsafeString(p.Value())
@@ -91,6 +96,7 @@ func addPairs(dst *encode.Line, line []byte) {
 			dst.Str(key, unsafeString(p.Value()))
 		}
 	}
+	dst.CloseLayer()
 }
 
 // isNumberOrBool reports whether a value is a number or a boolean as JSON spells them. 007 is text, and so is 12e345, a hash.

@@ -19,9 +19,11 @@ func addZapFields(dst *encode.Line, line []byte) {
 	if !jsonline.ScanObject(object, func(_, _ []byte) {}) {
 		return
 	}
+	dst.OpenLayer()
 	jsonline.ScanObject(object, func(key, value []byte) {
 		dst.Raw(unsafeString(jsonline.Unescape(key)), value)
 	})
+	dst.CloseLayer()
 }
 
 // isFunctionName recognizes a function name: "main.insert", "example.com/load.(*Store).Put.func1".

@@ -130,6 +130,14 @@ func TestMapBodyWithoutSeverityHasItsOwnLevel(t *testing.T) {
 	}
 }
 
+func TestRepeatedAttributeMeansItsLastValue(t *testing.T) {
+	attributes := `{"attributes":[` + stringAttr("part", "api") + "," + stringAttr("part", "db") + `]}`
+	got := convertJSON(t, request(stringAttr("part", "resource"), "", attributes))[0]
+	if got["part"] != "db" || got["part#2"] != "api" || got["part#3"] != "resource" {
+		t.Errorf("got %v, want part=db, part#2=api and part#3=resource", got)
+	}
+}
+
 func TestConvertSplitsAtMaxPayloadInOrder(t *testing.T) {
 	var records []string
 	for i := range 100 {
