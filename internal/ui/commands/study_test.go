@@ -96,6 +96,8 @@ func TestQueriesChain(t *testing.T) {
 		{totals + `--json | logbraid query count 'max(total)' 'round(stddev(total),3)' --by worker --csv -`, 0, `\nw1,6,5.5,1.871\nw4,6,8.5,1.871$`},
 		{totals + `--json >rows.json; logbraid logs --sort total --limit 1 --columns trial,total rows.json`, 0, `^trial,total\n9,8.5$`},
 		{`cat rows.json rows.json | logbraid query --csv -`, 0, `^count\n24$`},
+		{`tr -d ' \n' <rows.json | logbraid query count 'max(total)' --csv -`, 0, `\n12,8.5$`},
+		{`printf '[{"a":1,"a":2}]' | logbraid query 'sum(a)' --where a=2 --csv -`, 0, `\n2$`},
 		{totals + `--json --having n=0 | logbraid query --csv -`, 0, `^count\n0$`},
 		{`logbraid query --by level,trial --json | logbraid query 'sum(count)' --level error --csv -`, 0, `^sum\(count\)\n3$`},
 		{`logbraid query --by event --every 1s --json seconds.log >times.json; logbraid query --by event --every 1h --csv times.json`, 0,
