@@ -206,6 +206,8 @@ func TestErrorsGuideAlertExamples(t *testing.T) {
 	sh.Mask = regexp.MustCompile(varyingText.String() + `|\bon \S+(: logbraid| \[)|--dir \S+`)
 	sh.Run(blocks[0])
 	sh.Expect(`eval "$(sed -n 's/^on [^:]*: //p' alerts.txt)"`, `Traceback`)
+	sh.Run(blocks[1])
+	sh.Expect("rm alerts.txt; "+blocks[0].Steps()[1].Command, `^sync: error is back after it was resolved: KeyError.*\non `)
 
 	sh.Write("job.py", `import logging, sys
 def save(errno, text):
