@@ -26,7 +26,7 @@ const (
 
 // What a size limit leaves of the log.
 const (
-	// minLeftDivisor gives what a deletion must leave, so that a new limit does not empty a log that has one large file.
+	// minLeftDivisor gives what a deletion must leave, so that a limit does not empty a log that has one large file.
 	minLeftDivisor = 2
 	// maxReserveDivisor bounds the reserve below the limit. After one huge commit, the target must stay well above what a
 	// deletion must leave.
