@@ -27,13 +27,18 @@ func (r RotatedInfo) IsFarAhead(next uint64) bool {
 }
 
 // IsBackup reports whether a file whose number is far ahead is a copy, and not a later generation of a log whose journal is stale. A
-// copy begins as a generation in the catalog does. Once retention has removed some of those, it suffices that the log was written later.
+// copy begins as a generation in the catalog does. Once retention has removed some of those, it suffices that the journal is
+// no older than the file: the entry that removes the original follows the copy.
 func IsBackup(s *journal.State, name string, head uint32, modTime time.Time) bool {
 	isOriginal := func(g journal.CatalogEntry) bool { return head != 0 && g.HeadHash == head }
 	if slices.ContainsFunc(s.CatalogEntries(name), isOriginal) || isOriginal(s.LastRetired[name]) {
 		return true
 	}
-	return s.RetiredUpTo[name] > 0 && modTime.UnixMilli() < s.TimeCoverage.WrittenAt[name]
+	journaledAt := s.LastEntryTime()
+	if s.Rebuilt { // the entries of a rebuild are newer than the generations that the stale journal lacked
+		journaledAt = time.UnixMilli(s.TimeCoverage.WrittenAt[name])
+	}
+	return s.RetiredUpTo[name] > 0 && modTime.Before(journaledAt.Add(time.Second)) // the journal rounds its times down
 }
 
 // AsDated returns the file with its number taken for a date.

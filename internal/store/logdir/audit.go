@@ -59,7 +59,10 @@ func diffGenerations(e *journal.Entry, expected []layout.CatalogMatch) (files, l
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
 			g.Truncated = m.File.IsTruncated(g)
 		}
-		g.MovedByLogrotate, g.ReportedMissing = g.MovedByLogrotate || m.Presence == journal.MovedByLogrotate, m.File == nil || g.Truncated
+		if m.Presence != journal.NotFound {
+			g.MovedByLogrotate = m.Presence == journal.MovedByLogrotate
+		}
+		g.ReportedMissing = m.File == nil || g.Truncated
 		if g != before {
 			e.ClosedGenerations = append(e.ClosedGenerations, g)
 		}
