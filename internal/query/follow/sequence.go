@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"os"
 	"slices"
 
@@ -14,97 +15,87 @@ type Sequence struct {
 	path      string
 	following bool
 
-	rotatedGen       uint64 // generation of the newest rotated file that was read or skipped
-	unnumberedFiles  uint64 // active files followed since then, whose generations are unknown
-	activeGen        uint64 // lower bound of the active file's generation at the start; 0 if unknown or already checked
-	externalRotation bool   // another program also rotates the files, so a gap in the generations proves nothing
+	last       Place  // after the file that was entered last
+	rotatedGen uint64 // generation of the newest rotated file that was read or skipped
+	activeGen  uint64 // lower bound of the active file's generation in the current listing, or 0
+
+	// namesOnly is set during the first listing of a new read, if some files have logrotate's names or are backups. Those outlive
+	// newer files of the writer, or the reverse, and files that were deleted before the start are not a gap.
+	namesOnly bool
 
 	doneHeads    []doneHead // heads of the newest files that were read or skipped, oldest first
 	resumeOffset int64      // the offset reached in the last of them when it was emptied, as by copytruncate
 }
 
-// NewSequence returns the Sequence for the log at path. Unless following is set, it only detects missing files.
-func NewSequence(path string, following bool) Sequence {
-	return Sequence{path: path, following: following}
+// NewSequence returns the Sequence for the log at path. Unless following is set, it only detects missing files. written is the
+// journal's position from before the first listing, or zero.
+func NewSequence(path string, following bool, written layout.Cursor) Sequence {
+	return Sequence{path: path, following: following, last: PlaceAt(written), activeGen: written.Generation}
 }
 
 // Generation returns the generation of the newest rotated file that was read or skipped.
 func (s *Sequence) Generation() uint64 { return s.rotatedGen }
 
-// Start skips the files before all[first]. activeGen is the journal's generation from before the listing, or 0.
-func (s *Sequence) Start(all []logfile.File, first int, activeGen uint64) {
-	if slices.ContainsFunc(all, rotatedExternally) {
-		s.externalRotation = true
-	}
+// Start skips the files before all[first]. resumed is set if the read continues an earlier one.
+func (s *Sequence) Start(all []logfile.File, first int, resumed bool) {
+	s.last = Place{}
+	s.namesOnly = !resumed && slices.ContainsFunc(all, rotatedExternally)
 	s.rotatedGen = logfile.MaxGeneration(all[:first])
-	if generation := all[first].Generation; generation > 0 {
-		s.rotatedGen = max(s.rotatedGen, generation-1) // files deleted before the start are not a gap
-	}
 	for _, p := range all[max(0, first-maxDoneHeads):first] {
 		s.markDone(p)
 	}
-	s.activeGen = activeGen
 }
 
 // rotatedExternally reports whether another program, such as logrotate, has named the file.
 func rotatedExternally(p logfile.File) bool { return p.Scheme > layout.SchemeNative }
 
-// Enter moves on to files[i], and reports whether a file is missing before it.
-func (s *Sequence) Enter(files []logfile.File, i int) (afterGap bool) {
-	p := files[i]
-	if rotatedExternally(p) {
-		s.externalRotation = true
+// Enter moves on to a file, and reports whether an unread file is missing before it.
+func (s *Sequence) Enter(p logfile.File) (afterGap bool) {
+	from := s.last
+	if s.namesOnly && (from.Generation == 0 || p.Generation == 0) {
+		from = Place{finished: from.finished}
 	}
-	afterGap = s.hasGapBefore(files, i)
-	if i == len(files)-1 {
-		s.activeGen = 0 // it describes only the first listing
-	}
-	if p.Generation > 0 {
-		s.rotatedGen = p.Generation
-		s.unnumberedFiles = 0
-	}
-	if p.ActiveHandle == nil {
+	s.rotatedGen = cmp.Or(p.Generation, s.rotatedGen)
+	s.last = Place{Generation: p.Generation, Offset: endOfFile, finished: &p}
+	if p.ActiveHandle != nil {
+		p.Generation = s.activeGen
+		s.last.Generation = cmp.Or(s.activeGen, s.rotatedGen+1)
+	} else {
 		s.markDone(p)
 	}
-	return afterGap
-}
-
-// maxGenerationGap is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
-// file name for a generation.
-const maxGenerationGap = 10_000_000
-
-// hasGapBefore reports whether a gap in the generations or file names shows that a file is missing before all[i].
-func (s *Sequence) hasGapBefore(all []logfile.File, i int) bool {
-	p := all[i]
-	generation := p.Generation
-	if p.ActiveHandle != nil && i > 0 && s.activeGen < maxGenerationGap {
-		generation = s.activeGen
+	if rotatedExternally(p) {
+		s.last = Place{Head: p.Head(), finished: &p} // it may be a backup, whose end is not that of its generation
 	}
-	nextGeneration := s.rotatedGen + s.unnumberedFiles + 1
-	generationSkipped := !s.externalRotation && generation > nextGeneration
-	nameSkipped := i > 0 && layout.CountMissingBetween(all[i-1].File, p.File) > 0
-	if !generationSkipped && !nameSkipped {
-		return false
-	}
-	// A log need not begin at generation 1, and nothing is missing before its first file.
-	return generation == 0 || generation > layout.FirstGeneration(s.path)
+	_, deleted := FindUnread(s.path, from, []logfile.File{p})
+	return deleted > 0
 }
 
 // Unread returns the files of a listing that remain to be read, if any, and the offset at which to start in the first.
-// afterGap means that a file may be missing before them, in a way that Enter cannot detect.
-func (s *Sequence) Unread(all []logfile.File) (unread []logfile.File, offset int64, afterGap bool) {
-	if n := logfile.MaxGeneration(all); 0 < n && n < s.rotatedGen {
-		s.rotatedGen = 0 // the directory was emptied, and the generations restarted
+// activeGen is the journal's generation from before the listing, or 0.
+func (s *Sequence) Unread(all []logfile.File, activeGen uint64) (unread []logfile.File, offset int64) {
+	s.activeGen = activeGen
+	s.namesOnly = false
+	if s.last.finished != nil {
+		s.last.Offset = endOfFile
+		s.last.finished = nil // names may mean other files in this listing
 	}
 	unread, offset = s.afterDone(all)
 	s.resumeOffset = 0
-	if !slices.ContainsFunc(unread, func(p logfile.File) bool { return p.ActiveHandle != nil || p.Head() != 0 }) {
-		return nil, 0, false
+	lostTrack := len(unread) == len(all) && offset == 0 // every finished file is gone
+	if n := logfile.MaxGeneration(all); 0 < n && n < s.rotatedGen {
+		s.rotatedGen = 0 // the directory was emptied, and the generations restarted
+		if lostTrack {
+			s.last = PlaceAt(layout.Cursor{})
+		}
 	}
-	lostTrack := len(s.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
-	// logrotate's names do not show whether a file is missing in between.
-	afterGap = lostTrack && rotatedExternally(all[0]) && all[0].Head() != 0
-	return unread, offset, afterGap
+	if !slices.ContainsFunc(unread, func(p logfile.File) bool { return p.ActiveHandle != nil || p.Head() != 0 }) {
+		return nil, 0
+	}
+	if lostTrack && rotatedExternally(all[0]) {
+		next, _ := FindUnread(s.path, s.last, all) // skip old backups; Enter reports what is missing
+		unread = all[next:]
+	}
+	return unread, offset
 }
 
 // afterDone returns the files after the newest finished one, and the offset at which to start in the first of them.
@@ -116,7 +107,8 @@ func (s *Sequence) afterDone(all []logfile.File) ([]logfile.File, int64) {
 		}
 		if at == len(s.doneHeads)-1 {
 			s.rotatedGen = max(s.rotatedGen, p.Generation)
-			s.unnumberedFiles = 0
+			s.last.Generation = cmp.Or(p.Generation, s.last.Generation)
+			s.last.finished = &p
 			if s.resumeOffset > 0 {
 				return all[i:], s.resumeOffset // resume in the copy that logrotate's copytruncate made
 			}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"slices"
 
@@ -16,23 +15,23 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// endOfFile is the end of a range that takes in the rest of a file.
-const endOfFile = math.MaxInt64
-
 // A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
 // committed position. Committed data never changes, so unlike an [ActiveFile], a Tail needs no deduplication.
 type Tail struct {
 	Cursor      layout.Cursor // after the last record that Next returned or filtered out
 	MissedFiles int           // files that were deleted or damaged before they were read
 
-	matcher    *filter.Matcher
-	path       string
-	lines      *logfile.LineReader // nil if no file is open
-	active     *os.File            // the open file, if it was opened as the active file; lines does not close it
-	headHash   uint32              // of the open file, if it was opened as the active file
-	complete   bool                // the open file has been rotated, so all of it is committed
-	readLimit  int64               // the committed offset in the open file, unless it is complete
-	countedGen uint64              // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
+	// Settled is the position before which no file counts as missed, if Cursor is rewound. The Tail moves it past the files that it
+	// counts. The caller may move it past the records that it no longer needs.
+	Settled layout.Cursor
+
+	matcher   *filter.Matcher
+	path      string
+	lines     *logfile.LineReader // nil if no file is open
+	active    *os.File            // the open file, if it was opened as the active file; lines does not close it
+	headHash  uint32              // of the open file, if it was opened as the active file
+	complete  bool                // the open file has been rotated, so all of it is committed
+	readLimit int64               // the committed offset in the open file, unless it is complete
 }
 
 // NewTail returns a Tail for the log at path. It starts at from, or at the oldest file if from is zero.
@@ -59,8 +58,7 @@ func (t *Tail) Next(ctx context.Context, committed layout.Cursor) ([]byte, error
 		line, err := t.nextLine(ctx, committed)
 		switch {
 		case errors.Is(err, logfile.ErrDamaged):
-			t.countMissed(t.Cursor.Generation + 1)
-			t.nextFile()
+			t.skipTo(t.Cursor.Generation + 1)
 		case err != nil:
 			return nil, err
 		case t.matcher.Match(line):
@@ -106,12 +104,27 @@ func (t *Tail) nextFile() {
 	t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
 }
 
-// countMissed adds the generations from t.Cursor's up to, but not including, upTo to t.MissedFiles.
-func (t *Tail) countMissed(upTo uint64) {
-	from := max(t.Cursor.Generation, t.countedGen, layout.FirstGeneration(t.path))
-	if t.Cursor.Generation > 0 && from < upTo && upTo-from < maxGenerationGap {
-		t.MissedFiles, t.countedGen = t.MissedFiles+int(upTo-from), upTo
+// skipTo moves t.Cursor to the start of a later generation, and counts the files whose records that leaves unread.
+func (t *Tail) skipTo(generation uint64) {
+	from, to := t.Cursor, layout.Cursor{Generation: generation}
+	if from.Before(t.Settled) {
+		from = t.Settled
 	}
+	if t.Cursor.Generation > 0 && from.Before(to) {
+		_, deleted := FindUnread(t.path, PlaceAt(from), []logfile.File{{Generation: generation}})
+		if deleted > 0 {
+			t.MissedFiles += int(deleted)
+			t.Settled = to
+		}
+	}
+	t.Close()
+	t.Cursor = to
+}
+
+// isOutdated reports whether the writer has rotated the log since committed.
+func (t *Tail) isOutdated(committed layout.Cursor) bool {
+	state, name, _ := layout.ReadState(t.path)
+	return state.NextGen(name) > committed.Generation
 }
 
 // open opens the file of t.Cursor or, if that was deleted, the next one. If the file disappears or is emptied meanwhile, none is
@@ -121,7 +134,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 	case committed.Generation == 0 || t.Cursor == layout.Cursor{Generation: committed.Generation + 1}:
 		return io.EOF // the file is not written yet
 	case t.Cursor.Generation > committed.Generation:
-		t.Cursor, t.countedGen = layout.Cursor{}, 0 // the log was replaced; start over
+		t.Cursor, t.Settled = layout.Cursor{}, layout.Cursor{} // the log was replaced; start over
 	}
 	files, err := layout.List(t.path)
 	if err != nil || len(files) == 0 {
@@ -139,17 +152,15 @@ func (t *Tail) open(committed layout.Cursor) error {
 		return io.EOF
 	}
 	p := logfile.File{File: files[i]}
+	if p.Generation > committed.Generation && t.isOutdated(committed) {
+		return io.EOF // going on would overtake committed, which looks like a replaced log
+	}
 	if p.Generation > t.Cursor.Generation {
-		if layout.AtGenerationEnd(t.path, t.Cursor) { // the deleted file had been read to its end
-			t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
-		}
-		t.countMissed(p.Generation)
-		t.Cursor = layout.Cursor{Generation: p.Generation}
+		t.skipTo(p.Generation)
 	}
 	t.lines, err = p.OpenLines(t.Cursor.Offset)
 	if errors.Is(err, fs.ErrNotExist) {
-		t.countMissed(p.Generation + 1) // deleted since the listing
-		t.nextFile()
+		t.skipTo(p.Generation + 1) // deleted since the listing
 		return nil
 	} else if err != nil {
 		return err

@@ -60,7 +60,7 @@ func splitBackups(path string, files []File) (rotated, backups []File) {
 	if at, err := ReadCommittedCursor(dir, name); err != nil || !files[len(files)-1].IsFarAhead(at.Generation) {
 		return files, nil // spares a log with many generations the parsing of its journal
 	}
-	s, _, _ := readState(path)
+	s, _, _ := ReadState(path)
 	for _, f := range files {
 		if f.IsFarAhead(s.NextGen(name)) && f.isBackup(s, name) {
 			backups = append(backups, f.AsDated())

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"hash/crc32"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -73,7 +72,7 @@ func AssignGenerations(path string, files []File) {
 	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeNative }) {
 		return
 	}
-	known, oldest := readGenerationsByHead(path)
+	known, oldest, retired := readGenerationsByHead(path)
 	var older []*File // files that predate the catalog
 	var last uint64
 	for i := range files {
@@ -95,12 +94,15 @@ func AssignGenerations(path string, files []File) {
 		last = max(last, f.Generation)
 	}
 	for i, f := range older {
-		f.Generation = oldest - min(oldest, uint64(len(older)-i))
+		// A number that retention has used is not free: a backup of a deleted file would pass for the last deleted one.
+		if before := uint64(len(older) - i); retired+before < oldest {
+			f.Generation = oldest - before
+		}
 	}
 }
 
-// readState returns the journal's state for the log at path, and the log's name in it. Without a journal the state is empty.
-func readState(path string) (s *journal.State, name string, found bool) {
+// ReadState returns the journal's state for the log at path, and the log's name in it. Without a journal the state is empty.
+func ReadState(path string) (s *journal.State, name string, found bool) {
 	dir, name, ok := LogDirOf(path)
 	if !ok {
 		return journal.NewState(), "", false
@@ -113,11 +115,11 @@ func readState(path string) (s *journal.State, name string, found bool) {
 }
 
 // readGenerationsByHead maps the heads of a log's files to their generations. oldest is the first generation in the journal, or 0
-// without a journal.
-func readGenerationsByHead(path string) (known map[uint32]uint64, oldest uint64) {
-	s, name, found := readState(path)
+// without a journal. retired is the last one that retention has deleted.
+func readGenerationsByHead(path string) (known map[uint32]uint64, oldest, retired uint64) {
+	s, name, found := ReadState(path)
 	if !found {
-		return nil, 0
+		return nil, 0, 0
 	}
 	known, oldest = map[uint32]uint64{}, s.NextGen(name)
 	for _, g := range s.CatalogEntries(name) {
@@ -126,40 +128,7 @@ func readGenerationsByHead(path string) (known map[uint32]uint64, oldest uint64)
 			known[g.HeadHash] = g.Gen
 		}
 	}
-	return known, oldest
-}
-
-// FirstGeneration returns the generation with which the log at path began. Files with lower numbers are another program's.
-func FirstGeneration(path string) uint64 {
-	s, name, _ := readState(path)
-	return max(1, s.FirstGens[name])
-}
-
-// AtGenerationEnd reports whether the journal shows that a cursor in the log at path is at the end of a closed generation.
-func AtGenerationEnd(path string, at Cursor) bool {
-	s, name, _ := readState(path)
-	return at.Offset > 0 && slices.ContainsFunc(s.EndedGenerations(name), func(g journal.CatalogEntry) bool {
-		return g.Gen == at.Generation && g.Size == at.Offset
-	})
-}
-
-// ContinuesAt reports whether the journal shows that f, a file of the log at path, begins where a reader has stopped. head and offset
-// are the reader's position in an earlier file, which may be deleted. An offset of math.MaxInt64 is that file's end.
-func (f File) ContinuesAt(path string, head uint32, offset int64) bool {
-	s, name, _ := readState(path)
-	ended := s.EndedGenerations(name)
-	i := slices.IndexFunc(ended, func(g journal.CatalogEntry) bool {
-		return g.HeadHash == head && (g.Size == offset || offset == math.MaxInt64)
-	})
-	if i < 0 {
-		return false
-	}
-	next := ended[i].Gen + 1
-	if i == len(ended)-1 {
-		return f.ActiveHandle != nil && s.NextGen(name) == next
-	}
-	ownHead, _ := f.ReadHeadHash() // reading the file reports the error
-	return ended[i+1].Gen == next && ended[i+1].HeadHash == ownHead
+	return known, oldest, s.RetiredUpTo[name]
 }
 
 // ReadCommittedCursor returns the position up to which a log is committed. name is relative to dir. It reads the journal from the end

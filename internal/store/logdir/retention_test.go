@@ -60,10 +60,9 @@ func TestJournalKeepsTheEndOfTheLastDeletedFile(t *testing.T) {
 		if _, err := os.Stat(s.absPath("app.jsonl.000001")); err == nil {
 			t.Fatal("retention has kept the first file")
 		}
-		for offset, want := range map[int64]bool{size: true, size - 1: false, 0: false} {
-			if got := layout.AtGenerationEnd(s.absPath("app.jsonl"), layout.Cursor{Generation: 1, Offset: offset}); got != want {
-				t.Errorf("offset %d of %d: got at the end = %v, want %v", offset, size, got, want)
-			}
+		state, name, _ := layout.ReadState(s.absPath("app.jsonl"))
+		if got := state.LastRetired[name]; got.Gen != 1 || got.Size != size {
+			t.Errorf("got %+v, want generation 1 with %d bytes", got, size)
 		}
 		s.must(s.Close())
 		s.open()
