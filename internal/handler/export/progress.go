@@ -39,6 +39,10 @@ type state struct {
 	Cutoff   cutoff `json:"cutoff,omitzero"`
 	Accepted string `json:"accepted,omitempty"` // Sink.Accepted: lines after the cursor
 
+	// Settled is how far the export has come. It is ahead of the cursor by the replay window, whose files the receiver has had.
+	Settled     layout.Cursor `json:"settled,omitzero"`
+	MissedFiles int           `json:"missed,omitempty"` // deleted before Settled, and not reported yet
+
 	// Skipped records that are not reported in the log yet. They are saved because the log accepts no records once the
 	// collector is closing.
 	Refused       int    `json:"refused,omitempty"`
@@ -167,19 +171,46 @@ func (e *Exporter) load(committed layout.Cursor) {
 	if e.state.Version > 0 && e.state.File != e.File {
 		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning",
 			"to", e.Address, "file", e.File, "before", e.state.File)
-		e.state.Cursor = layout.Cursor{}
+		e.state.Cursor, e.state.Settled = layout.Cursor{}, layout.Cursor{}
 		e.state.Cutoff = cutoff{}
 	}
 	e.Sink.SetAccepted(e.state.Accepted)
 	e.saved = e.state
 	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
 	e.tail = ResumeTail(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
+	e.tail.Settled = e.state.Settled
+	if committed.Before(e.tail.Settled) { // a power loss has truncated the log
+		e.tail.Settled = committed
+	}
 	e.window.durable.cursor = e.tail.Cursor
 	e.save()
 }
 
+// advance records that every line before a cursor is settled.
+func (e *Exporter) advance(c checkpoint) {
+	e.window.advance(c)
+	if e.tail.Settled.Before(c.cursor) {
+		e.tail.Settled = c.cursor
+	}
+}
+
+// isSaveDue reports whether to save the state. After a kill, a deleted file counts as missed unless the saved state is past its last
+// record. So the state is also saved on entering another file, and once the export has come to rest: the next start may end the file there.
+func (e *Exporter) isSaveDue(hasAdvanced bool) bool {
+	return !hasAdvanced || e.tail.Settled.Generation != e.saved.Settled.Generation || time.Since(e.savedAt) >= saveEvery
+}
+
+// countMissedFiles moves the files that the tail has skipped to the state and the counters.
+func (e *Exporter) countMissedFiles() {
+	e.updateStats(func(s *Stats) { s.MissedFiles += uint64(e.tail.MissedFiles) })
+	e.state.MissedFiles += e.tail.MissedFiles
+	e.tail.MissedFiles = 0
+}
+
 func (e *Exporter) save() {
+	e.countMissedFiles()
 	e.state.Cursor = e.window.durable.cursor
+	e.state.Settled = e.tail.Settled
 	e.state.Accepted = e.Sink.Accepted()
 	if e.state == e.saved {
 		return

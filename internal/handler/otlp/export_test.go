@@ -5,12 +5,15 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/handler/export"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const signInPage = "<!DOCTYPE html><html><body>Sign in</body></html>"
@@ -275,6 +278,51 @@ func TestLegacyCursorPastEndSendsNewRecords(t *testing.T) {
 		r.write(5, "row")
 		advanceTime(time.Second)
 		r.wantStored(2, 1)
+	})
+}
+
+// A kill and an outage both rewind the cursor, here into files that retention has deleted since the receiver accepted their records.
+func TestDeletedFilesThatWereSentAreNotReported(t *testing.T) {
+	for name, rewind := range map[string]func(r *rig){
+		"kill": func(r *rig) {
+			r.kill()
+			r.start()
+		},
+		"outage": func(r *rig) { r.respondNext(down) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRig(t, func(r *rig) {
+				for range 3 {
+					testutil.Must(t, os.RemoveAll(filepath.Join(r.dir, "app.jsonl")))
+					r.cursor.Generation++
+					r.text = nil
+					r.write(1, "row")
+					advanceTime(time.Second)
+				}
+				rewind(r)
+				r.write(1, "row")
+				advanceTime(5 * time.Second)
+				r.wantStored(0, 2)
+				if s := r.Stats(); s.MissedFiles > 0 {
+					t.Errorf("got %d missed files, want none", s.MissedFiles)
+				}
+			})
+		})
+	}
+}
+
+// The report of the second loss has to wait for a minute after the first.
+func TestKillLosesNoReportOfDeletedFiles(t *testing.T) {
+	withRig(t, func(r *rig) {
+		for _, generation := range []uint64{1, 3, 6} {
+			testutil.Must(t, os.RemoveAll(filepath.Join(r.dir, "app.jsonl")))
+			r.cursor.Generation, r.text = generation, nil
+			r.write(1, "row")
+			advanceTime(time.Second)
+		}
+		r.kill()
+		r.start()
+		r.wantLogged("log: log files were deleted before another system had them [count 2]")
 	})
 }
 

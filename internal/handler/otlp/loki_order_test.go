@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestLokiKeepsLinesPrintedAtOnceInOrder(t *testing.T) {
@@ -49,12 +51,14 @@ func TestResendAddsNoCopyInLoki(t *testing.T) {
 		printedAt := time.Now()
 		r.write(1, "row")
 		r.start()
+		saved := testutil.ReadFile(t, r.statePath())
 		for range 3 {
 			r.stage("w1", printedAt, 33, "row")
 			r.commit()
 			advanceTime(time.Second)
 		}
 		r.kill()
+		r.writeFile("state", []byte(saved)) // as if the export had been too busy to save
 		r.respondWith(loki.push)
 		r.runJob()
 		r.wantStored(0, 2)
