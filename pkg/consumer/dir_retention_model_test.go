@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -75,6 +76,30 @@ func runRetentionModel(t *testing.T, seed uint64) {
 			t.Errorf("%s: got records up to %d, want up to %d", r.name, r.last, l.last)
 		}
 	}
+}
+
+// Reading on would repeat the older file without a word.
+func TestResumingIsRefusedIfOnlyOlderFilesAreLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &retainedLog{fileLog: newFileLog(t), random: rand.New(rand.NewPCG(1, 0))}
+		l.open()
+		l.commit(3)
+		l.commit(1)
+		testutil.Must(t, l.writer.Close())
+		log := directory.New(testutil.Value(directory.Locate(l.dir)), directory.Options{})
+		var req querysource.Request
+		out := querysource.Sink{
+			Skipped: new(querysource.SkipCounts),
+			Show:    func(reader.Result) error { return nil },
+			Wait:    func(time.Duration) error { return errEnough },
+			Mark:    func(p querysource.Position) error { req.Resume = p; return nil },
+		}
+		_ = log.Read(t.Context(), req, out)
+		testutil.Must(t, os.Remove(l.path))
+		if err := log.Read(t.Context(), req, out); !errors.Is(err, querysource.ErrCannotResume) {
+			t.Errorf("got %v, want a refusal", err)
+		}
+	})
 }
 
 // A retainedLog is a log directory with its writer.

@@ -55,6 +55,8 @@ func FindUnread(path string, from Place, files []logfile.File) (next int, delete
 		return next, 0
 	case at.Gen == 0 || end == 0:
 		return next, c.countWithoutGenerations(from, files[next], end)
+	case end < at.Gen && from.Generation == 0 && from.finished == nil: // only older files are left
+		return next, 1
 	}
 	first := at.Gen
 	if from.Offset == endOfFile || inJournal && c.reachesEnd(from, at) {
