@@ -104,7 +104,8 @@ func readCatalog(path string) catalog {
 // find returns the entry for the file of a place. If there is none, the result has only the place's own generation.
 func (c catalog) find(p Place) (g journal.CatalogEntry, found bool) {
 	for _, g := range slices.Backward(c.entries) {
-		if p.Head != 0 && g.HeadHash == p.Head || p.Head == 0 && g.Gen == p.Generation {
+		sameHead := p.Head != 0 && g.HeadHash == p.Head
+		if sameHead || p.Head == 0 && g.Gen == p.Generation {
 			return g, true
 		}
 	}
