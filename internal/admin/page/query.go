@@ -24,17 +24,17 @@ const (
 	maxUnbucketedRows = 50     // rows of a table; lines get all rows
 )
 
-// limitAdvice says how to get more than maxQueryGroups.
-func limitAdvice() string { return program.RewriteCommands(`run "logbraid query", which allows more`) }
+// limitAdvice says how to get more than maxQueryGroups from a command.
+func limitAdvice(command string) string {
+	return program.RewriteCommands(`run "logbraid ` + command + `", which allows more`)
+}
 
-// queryHandler serves the route "query": as JSON for the panel, or with format=csv as a file. Queries of both kinds run one
-// at a time.
-func (p *Page) queryHandler() http.HandlerFunc {
-	lock := newScanLock()
-	serveJSON := p.scanHandler(lock, query)
+// rowsHandler serves the route "query" or "table": as JSON for the panel, or with format=csv as a file. It holds lock meanwhile.
+func (p *Page) rowsHandler(lock scanLock, forPanel scanFunc, file csvFile) http.HandlerFunc {
+	serveJSON := p.scanHandler(lock, forPanel)
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("format") == "csv" {
-			p.serveQueryCSV(w, r, lock)
+			p.serveCSV(w, r, lock, file)
 		} else {
 			serveJSON(w, r)
 		}
@@ -100,7 +100,7 @@ func querySpec(r *http.Request) aggregate.Spec {
 		By:          v["by"],
 		Every:       v.Get("every"),
 		MaxGroups:   maxQueryGroups,
-		LimitAdvice: limitAdvice(),
+		LimitAdvice: limitAdvice("query"),
 	}
 	spec.Zone, _ = zoneOf(r) // openLog has checked it
 	if len(spec.Funcs) == 0 {

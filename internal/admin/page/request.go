@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/aggregate"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/query/remote"
@@ -50,7 +51,7 @@ func (p *Page) openLog(
 		return nil, reader.Request{}, err
 	}
 	spec := filter.SpecFromURL(v)
-	spec.MaxLookupKeys, spec.LimitAdvice = maxQueryGroups, limitAdvice()
+	spec.MaxLookupKeys, spec.LimitAdvice = maxQueryGroups, limitAdvice("query")
 	f, err := spec.Parse(timezone.Now(zone))
 	if err != nil {
 		return nil, reader.Request{}, err
@@ -69,7 +70,9 @@ func (p *Page) openLog(
 		req.Progress = withPacing(r.Context(), progress)
 	}
 	log, err := parts.Open()
-	if id := v.Get("group"); id != "" && err == nil {
+	if id := v.Get("row"); id != "" && err == nil {
+		req.Filter, err = aggregate.RowFilter(r.Context(), log, req.Filter, aggregate.TableRowRef{Key: v["table"], ID: id})
+	} else if id := v.Get("group"); id != "" && err == nil {
 		req, err = p.groupFilters.narrow(r.Context(), log, req, id)
 	}
 	return log, req, err
@@ -179,6 +182,9 @@ func withNotes(result any, add func(notes []string) []string) any {
 		r.Notes = add(r.Notes)
 		return r
 	case queryResult:
+		r.Notes = add(r.Notes)
+		return r
+	case tableResult:
 		r.Notes = add(r.Notes)
 		return r
 	case summary:

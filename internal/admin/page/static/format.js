@@ -11,6 +11,12 @@ export const rate = n => n > 0 && n < 10 ? n.toFixed(1) : brief(n)
 export const plural = (n, noun) => noun + (n === 1 ? "" : "s")
 export const counted = (n, noun) => count(n) + " " + plural(n, noun)
 
+const fourDigits = new Intl.NumberFormat("en",
+  {maximumSignificantDigits: 4, maximumFractionDigits: 2, roundingPriority: "morePrecision", useGrouping: false})
+
+// rounded writes a number in a table. One that JavaScript writes with an exponent keeps it.
+export const rounded = n => String(n).includes("e") ? String(Number(n.toPrecision(4))) : fourDigits.format(n)
+
 // cut shortens the long fraction at the end of a text, and shows that it has.
 export const cut = text =>
   text.replace(/((?:^|=)-?(?:0\.0*\d{4}|[1-9]\d*\.\d{4}))\d{4,}(?=(?:e[-+]?\d+)?$)/, (_, start) => start.replace(/(\.\d*?\d)0*$/, "$1") + "…")

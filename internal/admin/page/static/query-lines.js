@@ -1,8 +1,9 @@
 // A query's rows as lines, over time or over a number, and the readout of one point.
 
-import {axes, fitAxis, letterWidth, scale, zoomable} from "./chart.js"
+import {axes, scale, zoomable} from "./chart.js"
 import {$, draw, make} from "./dom.js"
 import {clock, count} from "./format.js"
+import {along, extent, fitTicks, labelRoom, numberScale, offAxisNotes} from "./number-axes.js"
 import {allSeries, chooseSeries, downsample} from "./series.js"
 
 const height = 150
@@ -16,7 +17,7 @@ export function forgetCursor() {
 
 // chartLines returns the elements of a chart with a line for each series, and notes on what it leaves out.
 export function chartLines(table) {
-  const all = allSeries(table), series = chooseSeries(all), notes = []
+  const {all, notes} = seriesOnAxes(table), series = chooseSeries(all)
   if (!all.length) return {elements: [make("p", "note", "No numbers to chart.")], notes}
   const points = series.flatMap(s => s.points), plot = emptyPlot(table, points)
   let drawn = 0
@@ -30,28 +31,23 @@ export function chartLines(table) {
   return {elements: [plot.chart, readout(plot, series), legend], notes}
 }
 
-// extent returns the lowest and the highest value of a coordinate, and whether all are whole numbers.
-function extent(points, coordinate) {
-  const values = Float64Array.from(points, point => point[coordinate]).sort()
-  return {low: values[0], high: values.at(-1), whole: values.every(Number.isInteger)}
-}
-
-const labelRoom = ticks => Math.max(...ticks.map(tick => tick.label.length)) * letterWidth + 14
-
-// numberScale returns a horizontal scale from the first point to the last, with the ticks that fit on it.
-function numberScale({low, high, whole}, minLeft) {
-  const panel = $("query-panel"), fit = room => fitAxis(low, high, {wanted: Math.max(3, (panel.clientWidth - minLeft) / room), whole})
-  const ticks = fit(Math.max(60, labelRoom(fit(60))))
-  const [from, to] = low < high ? [low, high] : [ticks[0].at, ticks.at(-1).at]
-  const s = scale(panel, {from, to, minLeft})
-  return {...s, ticks: ticks.filter(({at}) => s.x(at) > s.left - 1 && s.x(at) < s.right + 1)}
+// seriesOnAxes returns the series without the points that a logarithmic axis has no place for, and a note on those.
+function seriesOnAxes(table) {
+  const all = allSeries(table), placeX = table.every ? Number : along("x"), placeY = along("y")
+  let offAxis = 0
+  for (const series of all) {
+    const placed = series.points.filter(({x, y}) => isFinite(placeX(x)) && isFinite(placeY(y)))
+    offAxis += series.points.length - placed.length
+    series.points = placed
+  }
+  return {all: all.filter(series => series.points.length), notes: offAxisNotes(offAxis)}
 }
 
 // emptyPlot draws axes that fit the points. It returns the chart, and how to place and describe a point.
 function emptyPlot({columns, every}, points) {
   const xs = extent(points, "x"), ys = extent(points, "y")
-  const yTicks = fitAxis(ys.low, ys.high, {wanted: 5, whole: ys.whole}), minLeft = labelRoom(yTicks)
-  const s = every ? scale($("query-panel"), {from: xs.low, to: xs.high + every, step: every, zoned: true, minLeft}) : numberScale(xs, minLeft)
+  const yTicks = fitTicks("y", ys, 5), minLeft = labelRoom(yTicks), panel = $("query-panel"), placeX = along("x"), placeY = along("y")
+  const s = every ? scale(panel, {from: xs.low, to: xs.high + every, step: every, zoned: true, minLeft}) : numberScale(panel, xs, {minLeft})
   const {svg, y} = axes(s, {height, yTicks, xTicks: s.ticks}), chart = make("div", "lines", svg)
   if (every) {
     chart.classList.add("zoomable")
@@ -62,7 +58,7 @@ function emptyPlot({columns, every}, points) {
     chart, svg,
     title: columns[0],
     maxGap: every ? 1.5 * every : Infinity, // an interval without records breaks the line; a day may have 25 hours
-    place: point => ({cx: s.x(point.x + every / 2), cy: y(point.y)}),
+    place: point => ({cx: s.x(every ? point.x + every / 2 : placeX(point.x)), cy: y(placeY(point.y))}),
     describe: (point, name) => `${keyOf(point)} ${name}: ${point.text}`,
   }
 }
@@ -109,13 +105,13 @@ function readout({chart, svg, title, place, describe}, series) {
   }
   svg.onpointermove = svg.onpointerdown = followPointer
   chart.onkeydown = event => {
-    const along = {ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity}[event.key] || 0
+    const step = {ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity}[event.key] || 0
     const across = {ArrowUp: -1, ArrowDown: 1}[event.key] || 0
     const isShortcut = event.altKey || event.ctrlKey || event.metaKey
-    if (isShortcut || !(along || across)) return
+    if (isShortcut || !(step || across)) return
     event.preventDefault()
     line = series.at((series.indexOf(line) + across) % series.length)
-    const index = (cursor.id ? line.points.indexOf(atCursor()) : -1) + along
+    const index = (cursor.id ? line.points.indexOf(atCursor()) : -1) + step
     choose(line.points[Math.max(0, Math.min(index, line.points.length - 1))])
   }
   Object.assign(chart, {tabIndex: 0, role: "img", ariaLabel: `Lines by ${title}. The arrow keys choose a point.`})

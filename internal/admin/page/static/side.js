@@ -4,7 +4,7 @@ import {prefixApp, workerName} from "./apps.js"
 import {sparkline} from "./chart.js"
 import {$, button, make, refill, visible} from "./dom.js"
 import {ago, brief, clock, count, counted, cut, kind, natural, rate, short} from "./format.js"
-import {narrow, ofWorker, pick, state, toggle} from "./state.js"
+import {narrow, ofWorker, pick, state, toggle, toggleTable} from "./state.js"
 import {trouble} from "./timeline.js"
 
 const keyed = (e, key) => { e.dataset.key = key; return e }
@@ -118,14 +118,17 @@ export function showFields(fields) {
       : f.distinct ? counted(f.distinct, "value") : "many values"
     const column = keyed(button("column", "column", "Show as a column", () => toggle("column", f.name)), "|" + f.name)
     column.ariaPressed = state.has("column", f.name)
-    const head = keyed(make("summary", "", make("bdi", "", visible(f.name)), make("small", "", about), inEachLine.includes(f.name) ? "" : column), "=" + f.name)
+    const table = keyed(button("tabulate", "table", "Show a table with a row for each value", () => toggleTable(f.name)), "#" + f.name)
+    table.ariaPressed = state.has("table", f.name)
+    const buttons = inEachLine.includes(f.name) ? [] : [table, column]
+    const head = keyed(make("summary", "", make("bdi", "", visible(f.name)), make("small", "", about), ...buttons), "=" + f.name)
     head.title = `in ${counted(f.count, "record")}`
     const common = f.distinct ? f.values : f.values.filter(value => value.count > 1)
     const rest = f.count - common.reduce((sum, value) => sum + value.count, 0)
     const e = make("details", "", head, ...common.map(value => valueRow(value, f)), rest ? make("small", "rest", `${count(rest)} with other values`) : "")
     e.open = unfolded.get(f.name) ?? telling.includes(f)
     e.dataset.field = f.name
-    head.onclick = ({target}) => { if (target !== column) unfolded.set(f.name, !e.open) }
+    head.onclick = ({target}) => { if (!buttons.includes(target)) unfolded.set(f.name, !e.open) }
     return e
   }))
 }

@@ -1,8 +1,9 @@
 // Filters, columns, query and the open record stand in the page's address, so that it can be shared and Back undoes a step.
 
-import {make, visible} from "./dom.js"
+import {$, make, visible} from "./dom.js"
 
 export const timeKeys = ["since", "until"], queryKeys = ["func", "by", "every", "lookup"], sortKeys = ["sort", "reverse"], recordKeys = ["run", "seq", "time"]
+export const plotKeys = ["x", "y", "color"] // the columns of a table's scatter plot
 // These have no control of their own, and show as chips. Links of earlier versions have most of them.
 export const chipKeys = ["group", "text", "worker", "logger", "where", "app", "grep", "related"]
 const filterKeys = ["filter", "level", "job", ...timeKeys, ...chipKeys]
@@ -16,11 +17,11 @@ export let state = new URLSearchParams()
 let changed, defaultMode
 
 export const parameters = (...keys) => new URLSearchParams([...state].filter(([key]) => keys.flat().includes(key)))
-export const isFiltered = () => parameters(filterKeys, "inrun").size > 0
+export const isFiltered = () => parameters(filterKeys, "inrun", "row").size > 0
 export const set = (key, value) => value.trim() ? state.set(key, value) : state.delete(key)
 
 // mode returns "live" or "history"; nothing until it is known whether the log is finished. An alert's link has only a group.
-export const mode = () => [...timeKeys, "job", "inrun", "related"].some(key => state.has(key)) ? "history" : state.get("mode") || (state.has("group") ? "history" : defaultMode)
+export const mode = () => [...timeKeys, "job", "inrun", "related", "row"].some(key => state.has(key)) ? "history" : state.get("mode") || (state.has("group") ? "history" : defaultMode)
 
 export function setDefaultMode(mode) {
   defaultMode = mode
@@ -33,8 +34,11 @@ export const hasMatches = () => parameters(filterKeys.filter(key => !["job", "re
 // aroundRun returns the filters but for the chosen run and process, so that the timeline keeps showing the other runs.
 export const aroundRun = () => parameters(filterKeys, "tz")
 
-// selection returns all filters. A run includes the records in which others tell of its end.
-export function selection() {
+// selection returns the filters of the records. A table's chosen row replaces the others, since it is built from all its records.
+export const selection = () => state.has("row") ? parameters("table", "row", "tz") : aroundRow()
+
+// aroundRow returns all filters but the chosen row. A run includes the records in which others tell of its end.
+export function aroundRow() {
   const all = aroundRun(), run = JSON.stringify(state.get("inrun"))
   if (state.has("inrun")) all.append("filter", `run=${run} or dead_run=${run} or of_run=${run}`)
   if (state.has("inpid")) all.append("filter", "pid=" + Number(state.get("inpid")))
@@ -58,8 +62,9 @@ export function follow(callback) {
 
 // go changes the state, as a step in the browser's history. With again, what has not changed is read again too.
 export function go(change, again) {
-  const before = String(state)
+  const before = String(state), filtersBefore = String(parameters(filterKeys, "inrun"))
   change()
+  if (String(parameters(filterKeys, "inrun")) !== filtersBefore) state.delete("row") // or the new filter would not show
   if (!state.has("inrun")) state.delete("inpid") // a pid means nothing outside its run
   for (const key of contextKeys) state.delete(key)
   if (String(state) !== before) writeAddress("pushState")
@@ -85,9 +90,33 @@ export function closeContext() {
 
 export const toggle = (key, value) => go(() => state.has(key, value) ? state.delete(key, value) : state.append(key, value))
 
+// closePanel removes the query or the table.
+export function closePanel() {
+  for (const key of [...queryKeys, ...sortKeys, ...plotKeys, "curve", "log", "table", "row"]) state.delete(key)
+}
+
+// toggleTable opens the table that has a row for each value of a field, or closes it.
+export function toggleTable(field) {
+  const wasOpen = state.has("table", field)
+  go(() => {
+    closePanel()
+    if (!wasOpen) state.set("table", field)
+  })
+  if (!wasOpen) $("query-panel").focus() // on a phone it is far above the fields
+}
+
+// chooseRow shows the records of a table's row, or all records again.
+export const chooseRow = id => go(() => set("row", state.has("row", id) ? "" : id))
+
+// clickRow is chooseRow for a pointer. On a phone the records are out of sight.
+export function clickRow(id) {
+  chooseRow(id)
+  if (state.has("row")) $("live").scrollIntoView({block: "nearest"})
+}
+
 // showOnly replaces all filters, and shows the history.
 export const showOnly = (filter, since = "") => go(() => {
-  for (const key of [...filterKeys, "inrun"]) state.delete(key)
+  for (const key of [...filterKeys, "inrun", "row"]) state.delete(key)
   set("filter", filter)
   set("since", since)
   state.set("mode", "history")
