@@ -112,7 +112,7 @@ func (c *cluster) asLocal(text string) string {
 
 func (c *cluster) testCommands(t *testing.T) {
 	g := c.newGenerator(t)
-	total := sample(long.Or(225, 2000))
+	total := sample(long.Or(250, 2000))
 	answered := 0
 	for i := range total {
 		args := g.command(i)

@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"bytes"
 	"encoding/json"
 	"hash/maphash"
 	"slices"
@@ -44,8 +45,19 @@ type recordFacts struct {
 // A member is one field of a record. A nested field has a dotted name.
 type member struct{ name, raw []byte }
 
-// An origin holds the hashes of a record's app and run. They serve only a note, so a collision does no harm.
-type origin struct{ app, run uint32 }
+// An origin says who has logged a record. It serves only a note, so a collision of its hashes does no harm.
+type origin struct {
+	call uint32 // of the app and the beginning of the message, which stand for the line of code
+	run  uint32
+}
+
+func (b *tableBatch) originOf(line []byte, head *jsonline.Head) origin {
+	msg := bytes.TrimPrefix(line[head.RestOffset:], []byte(`,"msg":"`))
+	msg = msg[:min(len(msg), 16)] // the rest may have values
+	msg = msg[:jsonline.PlainEnd(msg, 0)]
+	hash := func(text []byte) uint32 { return uint32(maphash.Bytes(b.table.seed, text)) }
+	return origin{call: hash(b.trailer.App) + hash(msg), run: hash(b.trailer.Run)}
+}
 
 func newTableBatch(t *table, derived *filter.DerivedFields) *tableBatch {
 	return &tableBatch{table: t, derived: derived, readsEnds: slices.ContainsFunc(t.named, jsonline.IsReservedKey[string])}
@@ -93,7 +105,7 @@ func (b *tableBatch) Add(line []byte) (valid bool) {
 	}
 	r.keys = b.text[start:]
 	r.namesJob = len(wire.JobOf(b.trailer.Run)) > 0
-	r.origin = origin{app: uint32(maphash.Bytes(b.table.seed, b.trailer.App)), run: uint32(maphash.Bytes(b.table.seed, b.trailer.Run))}
+	r.origin = b.originOf(line, &head)
 	b.queue.push(&r)
 	return true
 }

@@ -224,8 +224,8 @@ func (t *table) columnNotes() []string {
 	return notes
 }
 
-// mixedRowsNote returns a warning if a field that most rows have once has several values in a row, or "". Once in each run of
-// an app also counts as once, since two searches of the same length give every row two values.
+// mixedRowsNote returns a warning if a field that most rows have once has several values in a row, or "". Once in each run, by
+// the same call, also counts as once, since two searches of the same length give every row two values.
 func (t *table) mixedRowsNote() string {
 	for _, f := range t.columns {
 		var once, mixed int

@@ -80,7 +80,7 @@ type tableRow struct {
 type cell struct {
 	firstOrLast
 	origin  origin // of the latest value
-	repeats bool   // one run has logged the field twice, or several apps have logged it
+	repeats bool   // one run has logged the field twice, or several calls have logged it
 	differs bool   // it has had several values
 }
 
@@ -193,7 +193,7 @@ func (row *tableRow) addRecord(r *tableRecord, stamp *[jsonline.TimeLen]byte) {
 
 func (c *cell) addValue(v *value, from origin) {
 	if c.raw != nil {
-		c.repeats = c.repeats || from.run == c.origin.run || from.app != c.origin.app
+		c.repeats = c.repeats || from.run == c.origin.run || from.call != c.origin.call
 		c.differs = c.differs || !bytes.Equal(c.raw, v.raw)
 	}
 	c.keepLast, c.origin = true, from

@@ -112,12 +112,14 @@ func TestTableNotesRowsThatMixSearches(t *testing.T) {
 		records []string
 		want    string
 	}{
-		"one search":                    {"n", search("a/R", 5, 0.1), ""},
-		"a shorter second search":       {"n", append(search("a/R", 5, 0.1), search("b/S", 2, 0.2)...), `"lr" has several values in 2 rows`},
-		"two searches of equal length":  {"n", append(search("a/R", 5, 0.1), search("a/S", 5, 0.2)...), `"table run,n"`},
-		"the suggested key":             {"run,n", append(search("a/R", 5, 0.1), search("a/S", 5, 0.2)...), ""},
-		"two searches in one run":       {"run,n", append(search("a/R", 5, 0.1), search("a/R", 1, 0.2)...), "add a field"},
-		"a trial that is retried":       {"n", append(search("a/R", 5, 0.1), search("a/S", 1, 0.1)...), ""},
+		"one search":                   {"n", search("a/R", 5, 0.1), ""},
+		"a shorter second search":      {"n", append(search("a/R", 5, 0.1), search("b/S", 2, 0.2)...), `"lr" has several values in 2 rows`},
+		"two searches of equal length": {"n", append(search("a/R", 5, 0.1), search("a/S", 5, 0.2)...), `"table run,n"`},
+		"the suggested key":            {"run,n", append(search("a/R", 5, 0.1), search("a/S", 5, 0.2)...), ""},
+		"two searches in one run":      {"run,n", append(search("a/R", 5, 0.1), search("a/R", 1, 0.2)...), "add a field"},
+		"a trial that is retried":      {"n", append(search("a/R", 5, 0.1), search("a/S", 1, 0.1)...), ""},
+		"an order through two workers": {"n", []string{
+			`a/R "level":"info","logger":"","msg":"placed","n":1,"state":1`, `a/S "level":"info","logger":"","msg":"shipped","n":1,"state":2`}, ""},
 		"requests through two services": {"n", append(search("a/R", 5, 0.1), search("b/S", 5, 0.2)...), ""},
 	} {
 		r := testutil.Value(runTable(t, filter.Spec{}, TableSpec{Key: []string{tt.key}}, tt.records...))
