@@ -10,6 +10,7 @@ error, whose arguments no later filter has masked yet.
 """
 from __future__ import annotations
 
+import functools
 import io
 import logging
 import os
@@ -20,7 +21,7 @@ import weakref
 from typing import Any, Callable, TypeVar
 
 from .._runtime import _fork, _locks, _signals
-from . import _pipe, _relay
+from . import _console_turn, _pipe, _relay
 
 if sys.platform == "win32":
     from .._runtime import _windows
@@ -314,7 +315,10 @@ class _Unlogged:
             kind = _relay.SHOW | (_relay.STDERR if fd == 2 else 0)
             self.stream.flush()
             hook = sys.modules.get("_logbraid_relay")
-            if hook and hook.owns(fd):
+            is_own = hook and hook.owns(fd)
+            if is_own and len(data) > _relay.PAYLOAD:  # the relay joins the frames, so those of threads must not mix
+                _console_turn.call(self.stream, _relay.send, fd, data, kind)
+            elif is_own:
                 _relay.send(fd, data, kind)  # in order with its prints
             elif not _pipe.send(data, kind):
                 io.TextIOWrapper.write(self.stream, text)  # past _MutableWrite
@@ -336,9 +340,11 @@ def write(text: str) -> None:
         if _logged(_behind_colorama(stream)):
             allow_muting()
             call_muted(text, stream.write, text)
+        elif stream and _logged(stream):
+            _Unlogged(stream).write(text)
+            stream.flush()
         elif stream:
-            (_Unlogged(stream) if _logged(stream) else stream).write(text)
-            getattr(stream, "flush", lambda: None)()
+            _console_turn.write(stream, text)
     finally:
         thread.writing = outer
 
@@ -359,7 +365,7 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
     if stream is None or not _logged(stream):
         if type(stream).__name__ == "LocalProxy":  # Flask's leads to wsgi.errors, which Gunicorn passes on to stderr
             return call_handler_muted(handler, handler.emit, record)
-        return handler.emit(record)
+        return emit_of(handler)(record)
     stand_in = _Unlogged(stream)
     if vars(handler).get("stream") is stream:
         vars(handler)["stream"] = stand_in
@@ -375,10 +381,25 @@ def emit(handler: logging.Handler, record: logging.LogRecord) -> None:
         stand_in.write(captured.get())
 
 
+def emit_of(handler: logging.Handler) -> Callable[[logging.LogRecord], None]:
+    """Return a handler's emit. A plain console handler takes turns too, or it would tear the lines that we print."""
+    plain: Any = logging.StreamHandler.emit
+    if _console_turn.is_shared and getattr(handler.emit, "__func__", None) is plain and is_console(handler):
+        return functools.partial(plain, _With(handler, _InTurn(stream_of(handler))))
+    return handler.emit
+
+
+class _InTurn:
+    """Stands in for a stream that other processes write to."""
+
+    def __init__(self, stream: Any) -> None:
+        self.write = functools.partial(_console_turn.write, stream)
+
+
 class _With:
     """A handler with another stream."""
 
-    def __init__(self, handler: logging.Handler, stream: _Unlogged) -> None:
+    def __init__(self, handler: logging.Handler, stream: _Unlogged | _InTurn) -> None:
         self._handler, self.stream = handler, stream
 
     def __getattr__(self, name: str) -> Any:

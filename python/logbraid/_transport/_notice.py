@@ -5,7 +5,7 @@ import os
 import sys
 import zlib
 
-from . import _relay
+from . import _console_turn, _relay
 
 _said: set[str] = set()
 
@@ -35,7 +35,6 @@ def once(text: str) -> None:
 def write(text: str) -> None:
     """Write a line to stderr."""
     try:
-        sys.stderr.write(f"logbraid: {text}\n")
-        sys.stderr.flush()
+        _console_turn.write(sys.stderr, f"logbraid: {text}\n")
     except (AttributeError, OSError, ValueError):  # there is no stderr
         pass

@@ -152,7 +152,7 @@ _own: dict[int, tuple[int, str]] = {}  # by descriptor: which process the hook g
 # splits a write of up to PIPE_BUF bytes, so no other writer can tear a frame. See internal/worker/output/frames.go.
 _FRAME = b"\x00\xffbraid\x01%c%c%c%b"
 _FIRST, _LAST, TEXT, SHOW, STDERR, FLUSH, FOLLOWER = 1, 2, 4, 8, 16, 32, 64
-_PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b""))
+PAYLOAD = (4096 if sys.platform == "linux" else 512) - len(_FRAME % (0, 0, 0, b""))
 
 
 def use(new_directory: str) -> None:
@@ -209,7 +209,7 @@ def send(pipe: int, data: bytes, kind: int = 0) -> None:
     One thread at a time may send each of the first two kinds.
     """
     size = len(data)
-    if size <= _PAYLOAD:
+    if size <= PAYLOAD:
         try:
             system.write(pipe, _FRAME % (kind | _FIRST | _LAST, size >> 8, size & 255, data))
             return
@@ -217,11 +217,11 @@ def send(pipe: int, data: bytes, kind: int = 0) -> None:
             pass
     at = 0
     while at < size:
-        piece = data[at:at + _PAYLOAD]
-        flags = kind | (_FIRST if at == 0 else 0) | (_LAST if at + _PAYLOAD >= size else 0)
+        piece = data[at:at + PAYLOAD]
+        flags = kind | (_FIRST if at == 0 else 0) | (_LAST if at + PAYLOAD >= size else 0)
         try:
             system.write(pipe, _FRAME % (flags, len(piece) >> 8, len(piece) & 255, piece))
-            at += _PAYLOAD
+            at += PAYLOAD
         except BlockingIOError:  # asyncio or a child has made the pipe non-blocking
             poll(pipe, write=True, wait=True)
 
