@@ -95,11 +95,15 @@ def is_remote(variable: str) -> bool:
     if not path or not _is_missing(path):
         return False
     # Both a sandbox and a launcher may hide the directory. A sandbox's output may be its only way to the log.
-    if identity(2) in map(os.environ.get, ("_LOGBRAID_STDERR", _OWN_STDERR)):
+    if _has_wrappers_stderr():
         return False
     if other_network and _is_offline():
         return False
     return other_host or not (other_network or _has_reader(1) or _has_reader(2))
+
+
+def _has_wrappers_stderr() -> bool:
+    return identity(2) in map(os.environ.get, ("_LOGBRAID_STDERR", _OWN_STDERR))
 
 
 def _is_offline() -> bool:
@@ -159,6 +163,18 @@ def use(new_directory: str) -> None:
     """Send later requests to the relay in this directory, or with "" to a local wrapper's."""
     global directory
     directory = new_directory or ("" if REMOTE else WRAPPER)
+
+
+def forget_ended_wrapper() -> None:
+    """Go on without a wrapper that has removed its directory. In a sandbox, a missing directory may only be hidden."""
+    global WRAPPER, directory
+    if REMOTE or not WRAPPER or not _is_missing(WRAPPER) or _has_wrappers_stderr():
+        return
+    _, host, mounts, _ = _here()
+    stamp = os.environ.get("_LOGBRAID_RELAY_ORIGIN", "").split(",", 5)
+    if stamp[5:] == [WRAPPER] and (mounts or host) == (stamp[3] or stamp[2]):
+        directory = "" if directory == WRAPPER else directory
+        WRAPPER = ""
 
 
 def trusted() -> bool:
