@@ -29,6 +29,7 @@ _STOPPED = 40  # an attempt counts this much if the holder is stopped. After Ctr
 is_shared = False  # the program has other processes
 _threads = _RLock()  # a record lock belongs to the whole process
 _held = -1  # the descriptor whose turn the holder of _threads is taking
+_left: list[tuple[Callable[..., None], tuple[Any, ...]]] = []  # by signal handlers, for the holder of _threads
 _floor = 0  # turns that began before this time are passed
 
 
@@ -48,6 +49,7 @@ def share_if_child() -> None:
 
 def write(stream: Any, text: str, has_turn: bool = False) -> None:
     """Write and flush text, in turn if the program has other processes."""
+    _fork.check()
     if is_shared and not has_turn:
         return call(stream, write, stream, text, True)
     stream.write(text)
@@ -71,7 +73,7 @@ def call(stream: Any, output: Callable[..., None], *args: Any) -> None:
                 try:
                     began = _time.time_ns()
                     if _lock(fd, began):
-                        output(*args)
+                        _run(output, args, is_nested=outer == fd)
                         break
                 finally:
                     _held = outer
@@ -82,9 +84,8 @@ def call(stream: Any, output: Callable[..., None], *args: Any) -> None:
                 threads.release()  # a signal handler's exception may have hidden the result of acquire
             except RuntimeError:
                 pass
-        last = holder
-        holder = _FLOCK.unpack(fcntl.fcntl(fd, fcntl.F_GETLK, _FLOCK.pack(fcntl.F_WRLCK, 0, _floor, 0, 0)))
-        _, _, start, length, pid = holder
+        last, holder = holder, _holder(fd)
+        start, length, pid = holder
         if holder == last and _status(pid)[:1] in ([b"T"], [b"t"]):
             idle += _STOPPED
         else:
@@ -96,6 +97,20 @@ def call(stream: Any, output: Callable[..., None], *args: Any) -> None:
         _time.sleep(_STEP)
     if _time.time_ns() - began > _STEP * 1e9:  # the reader is slow, and this process would always be the next
         _time.sleep(_STEP)
+
+
+def _run(output: Callable[..., None], args: tuple[Any, ...], is_nested: bool) -> None:
+    """A buffered stream refuses a signal handler that has interrupted a write. Its text then follows that write."""
+    try:
+        output(*args)
+    except RuntimeError as error:
+        if not is_nested or _signals.from_handler(error):
+            raise
+        _left.append((output, args))
+    finally:
+        while _left and not is_nested:
+            output, args = _left.pop(0)
+            output(*args)
 
 
 def _pipe_of(stream: Any) -> int:
@@ -126,6 +141,15 @@ def _unlock(fd: int) -> None:
         _signals.reraise(error)
 
 
+def _holder(fd: int) -> tuple[int, ...]:
+    """Return the start, length and pid of another process's lock. Without one, the last two are 0."""
+    try:
+        return _FLOCK.unpack(fcntl.fcntl(fd, fcntl.F_GETLK, _FLOCK.pack(fcntl.F_WRLCK, 0, _floor, 0, 0)))[2:]
+    except OSError as error:
+        _signals.reraise(error)
+        return 0, 0, 0
+
+
 def _status(pid: int | str) -> list[bytes]:
     """Return the fields of proc_pid_stat(5) that follow the command's name."""
     return (_relay.read_file(f"/proc/{pid}/stat") or b"").rpartition(b")")[2].split()
@@ -135,6 +159,7 @@ def _after_fork() -> None:
     global _threads, _held
     _threads = _RLock()
     _held = -1
+    _left.clear()
     share()
 
 
