@@ -32,10 +32,10 @@ func TestNoticeNamesTheRemedy(t *testing.T) {
 		{name: "console at WARNING", setUp: console + "setup()", logged: "warning", printed: "warning", hint: `level="INFO"`},
 		{name: "INFO is given", setUp: console + "setup('INFO')", logged: "info warning", printed: "info warning"},
 		{name: "WARNING is given", setUp: console + "setup('WARNING')", logged: "warning", printed: "warning"},
-		{name: "raised later", setUp: "setup('INFO'); logging.root.setLevel(30)", logged: "warning", printed: "warning", hint: "level="},
+		{name: "raised later", setUp: "setup('INFO'); logging.root.setLevel(30)", logged: "warning", printed: "warning", hint: "no higher"},
 		{
 			name: "raised from DEBUG", setUp: "setup('DEBUG'); logging.basicConfig(level='INFO')",
-			logged: "info warning", printed: "info warning", hint: `level="DEBUG"`,
+			logged: "info warning", printed: "info warning", hint: "set no higher level",
 		},
 		{name: "only a file", setUp: file + "setup()", logged: "info warning", onStderr: "keep_handlers=True"},
 		{name: "a file and keep_handlers", setUp: file + "setup(keep_handlers=True)", logged: "info warning", printed: "info warning"},
