@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/sigpipe"
 	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/base/turns"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/console"
@@ -23,7 +24,8 @@ func (r *run) newConsole() *console.Writer {
 	if out != io.Discard && (r.cfg.NATS.Configured() || r.inherited.accessErr != nil) {
 		out = sigpipe.Suppress(out)
 	}
-	return console.New(out, r.id, console.Options{JSON: r.cfg.ConsoleJSON, Relayed: r.isConsoleRelayed()})
+	options := console.Options{JSON: r.cfg.ConsoleJSON, Relayed: r.isConsoleRelayed(), Turns: turns.Of(r.cfg.Console)}
+	return console.New(out, r.id, options)
 }
 
 // isConsoleRelayed reports whether the records reach a supervisor's log through standard error.

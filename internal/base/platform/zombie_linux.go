@@ -29,3 +29,9 @@ func ProcessRuns(pid int) bool {
 	fields := statFields(pid)
 	return isOurNamespace && len(fields) > memorySize && string(fields[memorySize]) != "0"
 }
+
+// ProcessStopped reports whether a signal or a debugger has stopped a process.
+func ProcessStopped(pid int) bool {
+	fields := statFields(pid)
+	return len(fields) > 0 && bytes.EqualFold(fields[0], []byte("T"))
+}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/logbraid/logbraid/internal/base/turns"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -16,6 +17,8 @@ import (
 type Options struct {
 	JSON    bool // as in a log file, instead of as text
 	Relayed bool // a supervisor makes a record of each line, in a run of its own
+
+	Turns *turns.Console // the file behind the writer, if other processes may write to it
 }
 
 // A Writer writes the records of one run. It is safe for concurrent use.
@@ -47,7 +50,7 @@ func (c *Writer) WriteNext(body []byte) {
 	if c.options.Relayed {
 		c.seq.Add(1)
 		c.line = append(append(c.line[:0], body...), "}\n"...)
-		_, _ = c.w.Write(c.line)
+		c.writeLocked(c.line)
 		return
 	}
 	c.line = append(append(c.line[:0], body...), c.trailer...)
@@ -69,11 +72,17 @@ func (c *Writer) WriteLine(line []byte) {
 
 func (c *Writer) printLocked(line []byte) {
 	if c.options.JSON {
-		_, _ = c.w.Write(line)
+		c.writeLocked(line)
 		return
 	}
 	c.text = record.AppendText(c.text[:0], line, record.TextOptions{Stack: true})
-	_, _ = c.w.Write(c.text)
+	c.writeLocked(c.text)
+}
+
+func (c *Writer) writeLocked(text []byte) {
+	c.options.Turns.Take()
+	defer c.options.Turns.Release()
+	_, _ = c.w.Write(text)
 }
 
 // Count returns the last seq.

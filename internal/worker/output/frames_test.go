@@ -34,7 +34,9 @@ func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxPartialRecords) +
 		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameLogCall|frameFirst, "te") +
 		frame(frameForward|frameFlush, "") + frame(frameLast, "ner") + frame(0, "t") + frame(frameLogCall|frameLast, "xt") +
-		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameForward|frameStderr, "it") +
+		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") +
+		frame(frameForward|frameStderr|frameFirst, "i") + frame(frameForward|frameFirst|frameLast, "signal") +
+		frame(frameForward|frameStderr|frameLast, "t") +
 		frame(frameFollower|frameFirst, "seen") + "d\x00\xff"
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -47,7 +49,7 @@ func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 			rest = rest[n:]
 		}
 		f.flush(&got)
-		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"flush", "inner", "call text", "short", "outer", "show it true", "follower seen"}) || len(f.partialRecords) > maxPartialRecords {
+		if got.text != "a\x00\xffbc\n\x00d\x00\xff" || !slices.Equal(got.records, []string{"flush", "inner", "call text", "short", "outer", "show signal false", "show it true", "follower seen"}) || len(f.partialRecords) > maxPartialRecords {
 			t.Fatalf("seed %d: %q, %d begun", seed, got, len(f.partialRecords))
 		}
 	}
