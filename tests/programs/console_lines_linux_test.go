@@ -1,0 +1,78 @@
+//go:build integration
+
+package programs
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/harness"
+)
+
+func init() { roles["long lines"] = longLinesRole }
+
+// A long line has more than a pipe holds, so no reader gets it at once.
+const longLine = 100_000
+
+// longLinesRole logs 10 long lines and 10 short ones.
+func longLinesRole(*harness.Role) error {
+	pub, err := publisher.FromEnv()
+	if err != nil {
+		return err
+	}
+	for range 10 {
+		pub.Logger("job").Warn("<" + strings.Repeat("g", longLine) + ">")
+		pub.Logger("job").Warn("<g>")
+	}
+	return pub.Close(context.Background())
+}
+
+// longLinesScript does so in each of three processes. Its arguments are the start method and those of setup_logging.
+const longLinesScript = `
+import logging, multiprocessing, sys, logbraid
+def work(letter):
+    for _ in range(10):
+        logging.getLogger("job").warning("<%s>", letter * 100_000)
+        logging.getLogger("job").warning("<%s>", letter)
+if __name__ == "__main__":
+    eval("logbraid.setup_logging(%s)" % sys.argv[2])
+    children = [multiprocessing.get_context(sys.argv[1]).Process(target=work, args=each) for each in "ab"]
+    for each in children: each.start()
+    work("c")
+    for each in children: each.join()
+`
+
+func TestConsoleLinesOfSeveralProcessesStayWhole(t *testing.T) {
+	t.Parallel()
+	message := regexp.MustCompile(`^[^<]*<(a+|b+|c+|g+)>[^>]*$`)
+	for _, c := range []struct {
+		name, script string // "$@" is a Go worker
+		lines        int
+	}{
+		{"dir after fork", `"$PYTHON" main.py fork 'dir="logs"'`, 60},
+		{"dir after spawn", `"$PYTHON" main.py spawn 'dir="logs"'`, 60},
+		{"pool under a wrapper", `logbraid run -q -- "$PYTHON" main.py fork ''`, 60},
+		{"pools under two relays", `logbraid run -q -n 2 -- "$PYTHON" main.py fork ''`, 120},
+		{"Go workers beside a pool", `"$@" & "$@" & "$PYTHON" main.py fork ''; wait`, 100},
+		{"master beside a pool", `logbraid run -q --handler console://stderr -- "$@" & "$PYTHON" main.py fork ''; wait`, 80},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			j := newScript(t)
+			j.write("main.py", longLinesScript)
+			harness.Start(t, harness.Command{
+				Role: "long lines", Dir: j.dir, Env: append(j.env, "PYTHON="+j.python("sys")),
+				Args: []string{"sh", "-c", "(" + c.script + ") 2>&1 | dd bs=200 of=console", "sh"},
+			}).WaitOK()
+			whole := 0
+			for line := range strings.Lines(j.read("console")) {
+				if m := message.FindStringSubmatch(line); m != nil && (len(m[1]) == 1 || len(m[1]) == longLine) {
+					whole++
+				}
+			}
+			j.equal("whole lines", whole, c.lines)
+		})
+	}
+}
