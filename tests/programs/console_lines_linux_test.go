@@ -49,22 +49,22 @@ func TestConsoleLinesOfSeveralProcessesStayWhole(t *testing.T) {
 	t.Parallel()
 	message := regexp.MustCompile(`^[^<]*<(a+|b+|c+|g+)>[^>]*$`)
 	for _, c := range []struct {
-		name, script string // "$@" is a Go worker
+		name, script string // "$@" is a Go worker, which ends when its stdin does
 		lines        int
 	}{
 		{"dir after fork", `"$PYTHON" main.py fork 'dir="logs"'`, 60},
 		{"dir after spawn", `"$PYTHON" main.py spawn 'dir="logs"'`, 60},
 		{"pool under a wrapper", `logbraid run -q -- "$PYTHON" main.py fork ''`, 60},
 		{"pools under two relays", `logbraid run -q -n 2 -- "$PYTHON" main.py fork ''`, 120},
-		{"Go workers beside a pool", `"$@" & "$@" & "$PYTHON" main.py fork ''; wait`, 100},
-		{"master beside a pool", `logbraid run -q --handler console://stderr -- "$@" & "$PYTHON" main.py fork ''; wait`, 80},
+		{"Go workers beside a pool", `"$@" <&3 & "$@" <&3 & "$PYTHON" main.py fork ''; wait`, 100},
+		{"master beside a pool", `logbraid run -q --handler console://stderr -- "$@" <&3 & "$PYTHON" main.py fork ''; wait`, 80},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := newScript(t)
 			j.write("main.py", longLinesScript)
 			harness.Start(t, harness.Command{
 				Role: "long lines", Dir: j.dir, Env: append(j.env, "PYTHON="+j.python("sys")),
-				Args: []string{"sh", "-c", "(" + c.script + ") 2>&1 | dd bs=200 of=console", "sh"},
+				Args: []string{"sh", "-c", "exec 3<&0; (" + c.script + ") 2>&1 | dd bs=200 of=console", "sh"},
 			}).WaitOK()
 			whole := 0
 			for line := range strings.Lines(j.read("console")) {

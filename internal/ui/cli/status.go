@@ -9,12 +9,14 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/base/turns"
 )
 
 // StatusWriter keeps status lines up to date at the bottom of a terminal, below the ordinary output. If the output is not a
 // terminal, it only passes writes through.
 type StatusWriter struct {
 	out      io.Writer
+	turns    *turns.Console
 	fd       uintptr
 	terminal bool
 
@@ -25,7 +27,7 @@ type StatusWriter struct {
 
 // NewStatusWriter returns a StatusWriter on out.
 func NewStatusWriter(out io.Writer) *StatusWriter {
-	l := &StatusWriter{out: out, fd: ^uintptr(0)}
+	l := &StatusWriter{out: out, turns: turns.Of(out), fd: ^uintptr(0)}
 	if f, ok := out.(interface{ Fd() uintptr }); ok {
 		l.fd = f.Fd()
 		l.terminal = platform.EnableEscapes(l.fd)
@@ -45,6 +47,8 @@ func (w *StatusWriter) Write(p []byte) (int, error) {
 	defer w.mu.Unlock()
 	w.draw(nil)
 	defer w.draw(w.lines)
+	w.turns.Take()
+	defer w.turns.Release()
 	return w.out.Write(p)
 }
 
