@@ -47,7 +47,8 @@ func RunTable(ctx context.Context, log *reader.Log, req reader.Request, spec Tab
 	if err := spec.Check(); err != nil {
 		return nil, err
 	}
-	t := newTable(spec, log.Origins(ctx).Of)
+	origins := log.Origins(ctx)
+	t := newTable(spec, origins.Of)
 	t.keepsAllOwn = req.Filter.NamesOwnRecords()
 	t.readsRows = log.HasRows
 	req.Filter.Derived.WidenLookups(t.key...)
@@ -66,7 +67,10 @@ func RunTable(ctx context.Context, log *reader.Log, req reader.Request, spec Tab
 		notes = slices.Concat(notes, found, log.LossNotes(ctx, all))
 	}
 	if t.phase == fillAllRows || len(t.rows) > 0 {
-		if t.mayLeaveJob {
+		// Unlike Origins.Widen, this also finds a death that was reported after a collector's restart.
+		if wholeLog, err := origins.MayOutliveJob(ctx, all); err != nil {
+			return nil, err
+		} else if wholeLog {
 			all.Job = ""
 		}
 		found, err := t.scan(ctx, log, all)

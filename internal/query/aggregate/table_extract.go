@@ -36,10 +36,9 @@ type tableRecord struct {
 }
 
 type recordFacts struct {
-	origin   origin
-	isError  bool
-	namesJob bool           // the ID of its run has that of a job
-	death    *outcome.Death // nil unless it reports one
+	origin  origin
+	isError bool
+	death   *outcome.Death // nil unless it reports one
 }
 
 // A member is one field of a record. A nested field has a dotted name.
@@ -104,7 +103,6 @@ func (b *tableBatch) Add(line []byte) (valid bool) {
 		return true
 	}
 	r.keys = b.text[start:]
-	r.namesJob = len(wire.JobOf(b.trailer.Run)) > 0
 	r.origin = b.originOf(line, &head)
 	b.queue.push(&r)
 	return true

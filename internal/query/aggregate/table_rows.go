@@ -40,13 +40,10 @@ type table struct {
 	byKey       map[string]*tableRow
 	keyBytes    int
 	fields      map[string]*tableField
-	columns     []*tableField   // the fields that some row has
-	recent      [32]*tableField // by position, the fields of the last record; most records have the same
+	columns     []*tableField // the fields that some row has
+	firstField  *tableField   // of the latest record; see tableField.next
+	lastRow     *tableRow     // the latest result of rowOf; consecutive records often have one key
 	recordCount uint64
-
-	// mayLeaveJob means that a row has a run whose ID names no job. Under a collector that restarts, the row's other records, or
-	// the report of that run's death, may be in another job.
-	mayLeaveJob bool
 
 	sawRecordWithoutKey, omittedColumn bool
 }
@@ -57,6 +54,8 @@ type tableField struct {
 	number  int    // counts the fields in the order of their first occurrence
 	records uint64 // how many records have it, in a row or not
 	column  int    // its index in table.columns and tableRow.cells, or one of the constants below
+
+	next *tableField // the field that last followed it in a record, and most likely does again
 }
 
 const (
@@ -66,6 +65,7 @@ const (
 
 // A tableRow holds what the records of one job and key have in common.
 type tableRow struct {
+	id              string   // its key in table.byKey
 	key             [][]byte // the JSON of the job, and of the key's fields
 	cells           []cell   // may be shorter than table.columns
 	start, end      [jsonline.TimeLen]byte
@@ -89,7 +89,6 @@ func (t *table) isNamed(name []byte) bool { return slices.Contains(t.named, stri
 func (t *table) addRecord(r *tableRecord) {
 	t.recordCount++
 	t.sawRecordWithoutKey = t.sawRecordWithoutKey || len(r.keys) == 0
-	t.mayLeaveJob = t.mayLeaveJob || len(r.keys) > 0 && !r.namesJob
 	stamp := (*[jsonline.TimeLen]byte)(r.line[len(jsonline.HeadOpen):])
 	var row *tableRow // only logbraid's records have several rows, and those have no members
 	for key := range bytes.Lines(r.keys) {
@@ -102,15 +101,16 @@ func (t *table) addRecord(r *tableRecord) {
 	if t.phase == chooseRows {
 		return
 	}
-	for i, m := range r.members {
-		f := t.recent[i%len(t.recent)]
-		if f == nil || f.name != string(m.name) {
-			f = t.fieldOf(m.name, row != nil)
-			t.recent[i%len(t.recent)] = f
+	expected := &t.firstField
+	for _, m := range r.members {
+		if *expected == nil || (*expected).name != string(m.name) {
+			*expected = t.fieldOf(m.name, row != nil)
 		}
+		f := *expected
 		if f == nil {
 			continue
 		}
+		expected = &f.next
 		f.records++
 		if row != nil && t.ensureColumn(f) && m.raw[0] != 'n' {
 			if f.column >= len(row.cells) {
@@ -123,14 +123,18 @@ func (t *table) addRecord(r *tableRecord) {
 
 // rowOf returns the row of a key, which it adds unless the rows have been chosen. The result may be nil.
 func (t *table) rowOf(key []byte) *tableRow {
+	if t.lastRow != nil && t.lastRow.id == string(key) {
+		return t.lastRow
+	}
 	row := t.byKey[string(key)]
 	if row == nil && t.phase != fillChosenRows {
-		text := string(key)
-		row = &tableRow{key: bytes.Split(jsonline.UnsafeBytes(text), []byte("\t")), lastError: firstOrLast{keepLast: true}}
-		t.byKey[text] = row
+		id := string(key)
+		row = &tableRow{id: id, key: bytes.Split(jsonline.UnsafeBytes(id), []byte("\t")), lastError: firstOrLast{keepLast: true}}
+		t.byKey[id] = row
 		t.rows = append(t.rows, row)
 		t.keyBytes += len(key)
 	}
+	t.lastRow = row
 	return row
 }
 

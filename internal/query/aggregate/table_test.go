@@ -97,6 +97,19 @@ func TestTableRows(t *testing.T) {
 	}
 }
 
+func TestTableOfOneJobReadsOnlyThatJob(t *testing.T) {
+	const started = `"level":"info","logger":"logbraid","msg":"logbraid collector started","command":"search","of_app":"a"`
+	lines := tableLines(`logbraid/AAAAAAAAAA `+started, `a/R "n":1,"damaged":01`, `logbraid/BBBBBBBBBB `+started, `a/S "n":2`)
+	for i := range lines {
+		lines[i] = strings.Replace(lines[i], `"logbraid","worker":"w"`, `"logbraid","worker":"collector"`, 1)
+	}
+	r, err := RunTable(t.Context(), logOf(t, lines), reader.Request{Job: "last"}, TableSpec{Key: []string{"n"}, Columns: []string{"job"}})
+	testutil.Must(t, err)
+	if got := fmt.Sprintf("%s %q", r.Rows, r.Notes); got != `[[2 "BBBBBBBBBB"]] []` {
+		t.Errorf("got %s, want one row, and no note on the other job's damage", got)
+	}
+}
+
 func TestTableNotesRowsThatMixSearches(t *testing.T) {
 	// search logs a parameter once in each trial, and a loss twice.
 	search := func(identity string, trials int, lr float64) (records []string) {

@@ -52,7 +52,7 @@ func (o *Origins) OfLine(line []byte) string {
 // continued into that job or out of it.
 func (o *Origins) Widen(ctx context.Context, req source.Request) (source.Request, error) {
 	jobs, err := o.selectedJobs(ctx, req)
-	if err != nil || !slices.ContainsFunc(jobs, func(j source.Job) bool { return j.StartApp == "" }) {
+	if err != nil || !slices.ContainsFunc(jobs, hasNoMaster) {
 		return req, err
 	}
 	if err := o.lookup.rebuildIfChanged(ctx); err != nil {
@@ -80,6 +80,15 @@ func (o *Origins) Widen(ctx context.Context, req source.Request) (source.Request
 	req.Filter = req.Filter.WithMatch(func(line []byte) bool { return wanted[o.OfLine(line)] })
 	return req, nil
 }
+
+// MayOutliveJob reports whether the runs of req's job may continue in another job, as they do under a collector.
+func (o *Origins) MayOutliveJob(ctx context.Context, req source.Request) (bool, error) {
+	jobs, err := o.selectedJobs(ctx, req)
+	return slices.ContainsFunc(jobs, hasNoMaster), err
+}
+
+// hasNoMaster takes a job from a [source.JobIndex], whose only app is that of its start record.
+func hasNoMaster(j source.Job) bool { return len(j.Apps) == 0 }
 
 // selectedJobs returns the job that a request names in each source. It returns none if the request is for all jobs.
 func (o *Origins) selectedJobs(ctx context.Context, req source.Request) ([]source.Job, error) {
