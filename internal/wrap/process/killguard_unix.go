@@ -17,7 +17,8 @@ import (
 //	this process ── pipe ──> sentinel, in our group ── pipe ──> killer, in a group of its own
 //
 // The sentinel gets the ID of the command's group, and passes it on. If it then dies, the killer kills that group. If only this
-// process dies, the sentinel stays until the command's group has ended: timeout(1) kills its child first, and the group next.
+// process dies, the sentinel stays, since timeout(1) kills its child first, and the group next. It leaves within a second of the
+// command's end, because the shells may have inherited a lock. The command may then be a zombie that a container never reaps.
 //
 // The methods do nothing on a nil receiver.
 type killGuard struct {
@@ -30,7 +31,7 @@ const (
 	ignoreSignalsScript = `s=0; while [ $((s += 1)) -le 64 ]; do command trap '' $s; done; trap - CHLD
 `
 	sentinelScript = `read -r group || exit; echo "$group"; read -r _
-while kill -0 "-$group" && sleep 1; do :; done; echo`
+while sleep 1 && kill -0 "$group" && ! grep -q ') Z ' "/proc/$group/stat"; do :; done; echo`
 	killerScript = `read -r group || exit; read -r _ || kill -9 "-$group"`
 
 	// killGuardName must not match "pkill -9 -f logbraid", which is no kill of the group.
