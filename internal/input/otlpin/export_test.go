@@ -39,10 +39,11 @@ func TestExportRoundTripPreservesFields(t *testing.T) {
 	}
 	for i, line := range lines {
 		want := parseRecord(t, line+`,"app":"etl","worker":"w3","foreign":true}`)
-		if own, has := want["log.record.uid"]; has {
-			want["log.record.uid#2"] = own
+		if _, own := want["log.record.uid"]; own {
+			want["log.record.uid#2"] = "4fK9xQ2LmP-1"
+		} else {
+			want["log.record.uid"] = "4fK9xQ2LmP-1"
 		}
-		want["log.record.uid"] = "4fK9xQ2LmP-1"
 		if !reflect.DeepEqual(got[i], want) {
 			t.Errorf("\n got %v\nwant %v", got[i], want)
 		}
