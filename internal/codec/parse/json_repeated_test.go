@@ -63,6 +63,14 @@ func TestRepeatedKeyMeansItsLastValue(t *testing.T) {
 	}
 }
 
+// pino writes the logger's name, and then a call's field of the same name. As the logger, that value would escape redaction.
+func TestFieldNamedLikeTheLoggerStaysAField(t *testing.T) {
+	const line = `{"level":30,"time":1797978661000,"pid":7,"hostname":"h","name":"api","name":"Ann","name":"Bob","msg":"signed in"}`
+	for way, r := range parseEachWay(t, line) {
+		checkValues(t, way, r, "logger=api name=Bob name#2=Ann")
+	}
+}
+
 func TestRepeatedWorkerOfAFileKeepsBothValues(t *testing.T) {
 	const line = `{"time":"2026-12-22T22:31:01Z","level":"INFO","msg":"m","worker":"a","worker":"b"}`
 	checkValues(t, "a file", parseFile(t, line, noon, 1000)[0], "worker=b worker#2=a")
