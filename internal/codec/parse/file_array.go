@@ -173,10 +173,10 @@ func (s *arraySplitter) releaseText() {
 		s.state = inTextLine
 	}
 	s.held, s.objects = s.held[:0], nil
-	if s.isInRows { // an array goes on after a damaged object
-		s.depth = min(s.depth, 1)
+	if s.isInRows && s.depth > 0 { // an array goes on after a damaged object
+		s.depth = 1
 	} else {
-		s.depth = 0
+		s.depth, s.isInRows = 0, false
 	}
 }
 

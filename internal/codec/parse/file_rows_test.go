@@ -112,6 +112,17 @@ func TestTextAmongRowsIsKept(t *testing.T) {
 	}
 }
 
+func TestTraceAfterRowsKeepsItsBlankLines(t *testing.T) {
+	const (
+		frames = "Traceback (most recent call last):\n  File \"a.py\", line 1, in <module>\n"
+		trace  = frames + "KeyError: 1\n\nDuring handling of the above exception, another exception occurred:\n\n" + frames + "ValueError: 2"
+	)
+	records := parseFile(t, "[\n  {\n    \"a\": 1\n  }\n]\n\n"+errorEntry+trace+"\n\n", noon, 3)
+	if len(records) != 2 || records[1].Stack != trace {
+		t.Errorf("got %v, want a row, and an error with the stack %q", records, trace)
+	}
+}
+
 func TestRowsAreEmittedBeforeTheEnd(t *testing.T) {
 	const row = `{"a":1},`
 	var records []record.Record
