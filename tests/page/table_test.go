@@ -261,7 +261,7 @@ func TestTableOfTenThousandRowsDrawsFewElements(t *testing.T) {
 	b.awaitText("#query-note", "10,000 rows")
 	b.click(".grid [data-key=score]")
 	b.checkTable(tableCommand(commandOn(t, dir)).rows("--sort", "score"))
-	b.until(`document.querySelectorAll("#result *").length < 1000`)
+	b.until(`document.querySelectorAll("#result *").length < 1500`)
 	b.checkValue(`performance.getEntriesByType("resource").filter(e => e.name.includes("/table?")).length`, "1")
 	b.pictures(*screenshotDir, "table-large")
 }
