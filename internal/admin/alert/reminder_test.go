@@ -100,7 +100,7 @@ func TestReminderListsWhatHasOccurredSinceItWasNamed(t *testing.T) {
 type modelError struct {
 	group      *groups.Group
 	isHourly   bool
-	namedAt    time.Time
+	namedAt    time.Time // or resolved
 	mutedUntil time.Time // zero once the error was named after that
 	isResolved bool
 	mustAlert  bool
@@ -165,6 +165,7 @@ func playRandomWeek(t *testing.T, random *rand.Rand) {
 			case 1:
 				l.resolve(e.group)
 				e.mutedUntil, e.isResolved = time.Time{}, true
+				e.namedAt = time.Now()
 			}
 			if e.isHourly && n%2 == 0 || !e.isHourly && random.IntN(10) == 0 {
 				for range 1 + random.IntN(2)*random.IntN(40) {
@@ -178,7 +179,7 @@ func playRandomWeek(t *testing.T, random *rand.Rand) {
 			a.Close()
 			a = newAlerter(l.config(), l.receive)
 		case 1: // a kill, before or after the records were read
-			a.watcher.savedAt = time.Now()
+			a.watcher.save() // as it does each minute
 			for range random.IntN(2) {
 				a.tick()
 			}
