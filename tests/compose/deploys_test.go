@@ -5,6 +5,7 @@ package compose
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -47,7 +49,7 @@ func TestBadDeploysAndCrashLoops(t *testing.T) {
 
 	p.deploy("crashing")
 	p.await("shop: crash loop, ", 1, 3*alertDelay)
-	p.wantIncidents("crash loop")
+	p.awaitIncidents("crash loop")
 	p.deploy("good")
 	firstLoopEnded := time.Now()
 	id := p.resolveAndMute()
@@ -55,14 +57,14 @@ func TestBadDeploysAndCrashLoops(t *testing.T) {
 
 	if *secondLoop || long.Wanted() {
 		p.await("shop: crash loop over", 1, 10*time.Minute+alertDelay)
-		p.wantIncidents()
+		p.awaitIncidents()
 		time.Sleep(time.Until(firstLoopEnded.Add(20 * time.Minute))) // the pause is what is tested
 		before := strings.Count(strings.Join(p.messages(), ""), "death")
 		p.deploy("crashing")
 		began := time.Now()
 		p.await("death", before+1, time.Minute)
 		t.Logf("the second loop alerted after %v", time.Since(began).Round(time.Second))
-		p.wantIncidents("crash loop")
+		p.awaitIncidents("crash loop")
 	}
 	if later := strings.Join(p.messages()[mutedAt:], "\n"); strings.Contains(later, id) {
 		t.Errorf("the muted group has alerted:\n%s", later)
@@ -128,17 +130,13 @@ func (p pager) linesWith(text string) []string {
 	return regexp.MustCompile(`(?m)^.*`+regexp.QuoteMeta(text)+`.*$`).FindAllString(strings.Join(p.messages(), "\n"), -1)
 }
 
-// wantIncidents checks the kinds of the incidents that the page shows.
-func (p pager) wantIncidents(want ...string) {
+// awaitIncidents waits for the kinds of the incidents that the page shows. A loop's first alert may come before its third death.
+func (p pager) awaitIncidents(want ...string) {
 	p.t.Helper()
-	out, _ := p.logbraid("stats", "--json")
-	var stats struct{ Incidents []collector.Incident }
-	testutil.Must(p.t, json.Unmarshal([]byte(out), &stats))
-	var got []string
-	for _, incident := range stats.Incidents {
-		got = append(got, incident.Kind)
-	}
-	if !slices.Equal(got, want) {
-		p.t.Errorf("got the incidents %q, want %q", got, want)
-	}
+	harness.Until(p.t, fmt.Sprintf("the incidents %q", want), func() bool {
+		out, _ := p.logbraid("stats", "--json")
+		var stats struct{ Incidents []collector.Incident }
+		testutil.Must(p.t, json.Unmarshal([]byte(out), &stats))
+		return slices.EqualFunc(stats.Incidents, want, func(i collector.Incident, kind string) bool { return i.Kind == kind })
+	})
 }
