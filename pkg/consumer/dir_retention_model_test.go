@@ -239,7 +239,7 @@ func startTail(r *modelReader) func() {
 	}
 }
 
-// startExport exports for a second, and is then closed or killed. After a kill, it resends what it has sent in that second.
+// startExport exports for two seconds, and is then closed or killed. After a kill, it resends what it has sent in that time.
 func startExport(r *modelReader) func() {
 	t := r.log.t
 	statePath := filepath.Join(t.TempDir(), "state")
@@ -249,7 +249,7 @@ func startExport(r *modelReader) func() {
 			Sink: sink, Dir: r.log.dir, File: layout.DefaultLog, StatePath: statePath, Diagnostics: slog.New(slog.DiscardHandler),
 			ReportLoss: func(msg string, _ ...any) { sink.loss = msg },
 		}, r.log.file.CommittedCursor())
-		time.Sleep(time.Second)
+		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		state := testutil.ReadFile(t, statePath)
 		e.Close(t.Context())

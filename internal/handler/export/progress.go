@@ -22,6 +22,9 @@ const (
 	// maxResends limits how many times outages cause one accepted record to be resent.
 	maxResends = 3
 	saveEvery  = 5 * time.Second
+	// restAfter is the pause in the log after which the state is saved early. Each save syncs the disk, so the pauses between
+	// the records of a steady log must not count.
+	restAfter = time.Second
 
 	version = 1
 )
@@ -191,13 +194,15 @@ func (e *Exporter) advance(c checkpoint) {
 	e.window.advance(c)
 	if e.tail.Settled.Before(c.cursor) {
 		e.tail.Settled = c.cursor
+		e.advancedAt = c.at
 	}
 }
 
 // isSaveDue reports whether to save the state. After a kill, a deleted file counts as missed unless the saved state is past its last
 // record. So the state is also saved on entering another file, and once the export has come to rest: the next start may end the file there.
-func (e *Exporter) isSaveDue(hasAdvanced bool) bool {
-	return !hasAdvanced || e.tail.Settled.Generation != e.saved.Settled.Generation || time.Since(e.savedAt) >= saveEvery
+func (e *Exporter) isSaveDue() bool {
+	isDueEarly := e.tail.Settled.Generation != e.saved.Settled.Generation || time.Since(e.advancedAt) >= restAfter
+	return isDueEarly && !e.saveFailed || time.Since(e.savedAt) >= saveEvery
 }
 
 // countMissedFiles moves the files that the tail has skipped to the state and the counters.

@@ -311,6 +311,28 @@ func TestDeletedFilesThatWereSentAreNotReported(t *testing.T) {
 	}
 }
 
+// Each save syncs the disk, so a steady log must not cause one for each record.
+func TestStateIsSavedRarelyAndAfterTheLastRecord(t *testing.T) {
+	withRig(t, func(r *rig) {
+		const seconds = 20
+		states := map[string]bool{}
+		for range 2 * seconds {
+			r.write(1, "row")
+			advanceTime(time.Second / 2)
+			states[testutil.ReadFile(t, r.statePath())] = true
+		}
+		if want := 1 + seconds/5; len(states) > want {
+			t.Errorf("got %d saves in %d seconds, want at most %d", len(states), seconds, want)
+		}
+		r.write(1, "row")
+		advanceTime(1500 * time.Millisecond)
+		want := fmt.Sprintf(`"settled":{"generation":1,"offset":%d}`, r.cursor.Offset)
+		if got := testutil.ReadFile(t, r.statePath()); !strings.Contains(got, want) {
+			t.Errorf("got the state %s, want %s", got, want)
+		}
+	})
+}
+
 // The report of the second loss has to wait for a minute after the first.
 func TestKillLosesNoReportOfDeletedFiles(t *testing.T) {
 	withRig(t, func(r *rig) {
