@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -153,6 +154,29 @@ func TestFilesThatWereDeletedUnreadAlert(t *testing.T) {
 		time.Sleep(time.Hour)
 		l.start().Close()
 		l.wantAlerts("1 log file was deleted unread")
+	})
+}
+
+func TestFilesThatWereReadBeforeAKillDoNotAlert(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newFakeCollector(t)
+		a := l.start()
+		l.log(record.Info, "read")
+		time.Sleep(time.Second + betweenTicks)
+		for range 3 {
+			testutil.Must(t, os.Remove(filepath.Join(l.dir, "app.jsonl")))
+			l.mu.Lock()
+			l.file.To = collector.Place{Generation: l.file.To.Generation + 1}
+			l.mu.Unlock()
+			l.log(record.Info, "read")
+			time.Sleep(3 * time.Second)
+		}
+		statePath := layout.StatePath(l.dir, layout.AlertsFile)
+		atTheKill := testutil.ReadFile(t, statePath)
+		a.Close()
+		testutil.WriteFile(t, statePath, atTheKill)
+		l.start().Close()
+		l.wantAlerts()
 	})
 }
 

@@ -48,9 +48,17 @@ func (w *watcher) catchUp() {
 		w.judgeLoops(stats.Apps)
 	}
 	w.publishIncidents()
-	if now.Sub(w.savedAt) > saveInterval || w.silences.mustSave || !slices.Equal(w.savedOutages, w.outages.snapshot()) {
+	if w.isSaveDue(now) {
 		w.save()
 	}
+}
+
+// isSaveDue reports whether to save the state. That includes the end of each file: retention may delete the file, which would count
+// as unread after a kill.
+func (w *watcher) isSaveDue(now time.Time) bool {
+	hasLeftFile := w.tail != nil && w.tail.Cursor.Generation != w.savedCursor.Generation
+	hasNewOutages := !slices.Equal(w.savedOutages, w.outages.snapshot())
+	return now.Sub(w.savedAt) > saveInterval || w.silences.mustSave || hasLeftFile || hasNewOutages
 }
 
 // readRest is the last read, after the collector has closed.

@@ -65,6 +65,7 @@ type watcher struct {
 	attempts     map[string]int // by line.key: the sends that have begun and not ended
 	savedAt      time.Time      // when the state file was last written
 	savedOutages []outage       // what it has of outages
+	savedCursor  layout.Cursor  // and of the place in the log
 }
 
 func newWatcher(cfg Config) *watcher {
