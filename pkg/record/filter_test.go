@@ -1,7 +1,9 @@
-package record
+package record_test
 
 import (
 	"testing"
+
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func TestMatchLogger(t *testing.T) {
@@ -25,7 +27,7 @@ func TestMatchLogger(t *testing.T) {
 		{[]string{"!noise"}, []string{"", "etl"}, []string{"noise", "noise.x"}},
 		{[]string{"etl", "!etl.debug"}, []string{"etl", "etl.load"}, []string{"etl.debug", "etl.debug.x", "x"}},
 	} {
-		f := Filter{Loggers: c.patterns}
+		f := record.Filter{Loggers: c.patterns}
 		for _, name := range c.pass {
 			if !f.MatchLogger(name) {
 				t.Errorf("%v does not let %q pass", c.patterns, name)
@@ -40,7 +42,7 @@ func TestMatchLogger(t *testing.T) {
 }
 
 func TestMatchIdentity(t *testing.T) {
-	f := Filter{Apps: []string{"etl*"}, Workers: []string{"w*", "!w3"}}
+	f := record.Filter{Apps: []string{"etl*"}, Workers: []string{"w*", "!w3"}}
 	for _, c := range []struct {
 		app, worker string
 		want        bool
@@ -62,14 +64,15 @@ func TestGlobIsNotExponential(t *testing.T) {
 	for range 5000 {
 		name += "a"
 	}
-	if matchGlob(pattern+"b", name) {
+	f := record.Filter{Workers: []string{pattern + "b"}}
+	if f.MatchIdentity("etl", name) {
 		t.Error("matches")
 	}
 }
 
 // A pattern that a program built itself may be empty. That must not cause a panic.
 func TestEmptyPatternMatchesEmptyName(t *testing.T) {
-	f := Filter{Loggers: []string{""}, Apps: []string{""}, Workers: []string{"!"}}
+	f := record.Filter{Loggers: []string{""}, Apps: []string{""}, Workers: []string{"!"}}
 	if !f.MatchLogger("") || f.MatchIdentity("etl", "w1") || !f.MatchIdentity("", "w1") {
 		t.Error("an empty pattern is not the empty name's")
 	}
