@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	columns    = 104 // even, so that the width is an integer
+	columns    = 116 // even, so that the width is an integer
 	charWidth  = 8.5
 	lineHeight = 20
 	margin     = 18

@@ -22,7 +22,7 @@ func (t terminal) tmux(args ...string) (string, error) {
 
 // start starts a program in a window that stays open after it exits.
 func (t terminal) start(window, command string) error {
-	_, err := t.tmux("new-session", "-d", "-s", window, "-x", fmt.Sprint(columns), "-y", "24", command, ";", "set", "remain-on-exit", "on", ";", "set", "remain-on-exit-format", "")
+	_, err := t.tmux("new-session", "-d", "-s", window, "-x", fmt.Sprint(columns), "-y", "28", command, ";", "set", "remain-on-exit", "on", ";", "set", "remain-on-exit-format", "")
 	return err
 }
 
