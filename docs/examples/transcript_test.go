@@ -57,6 +57,15 @@ func TestReadmePython(t *testing.T) {
 	replay(t, t.TempDir(), []listing.Listing{readme(t).With("# search.py"), readme(t).With("$ python3 search.py")})
 }
 
+// The demo's trials are the same in each run.
+func TestReadmeTableOfTrials(t *testing.T) {
+	long.Costly(t)
+	t.Parallel()
+	dir := t.TempDir()
+	shell(t, dir, append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m"), "logbraid demo")
+	replay(t, dir, []listing.Listing{readme(t).With("$ logbraid table")})
+}
+
 // The listing runs as shown, but on a free port. As a reader would, the test lets the collector start before it goes on.
 func TestReadmeOwnServer(t *testing.T) {
 	long.Costly(t)
