@@ -26,10 +26,18 @@ _STEP = 0.001  # seconds between two attempts
 _PATIENCE = 2000  # attempts for which a holder may leave the console idle, as in a signal handler that waits for us
 _STOPPED = 40  # an attempt counts this much if the holder is stopped. After Ctrl-Z, it continues just after us
 
+
+class _Turn:
+    """This process's turn on one pipe. A record lock belongs to the whole process, so threads need a lock too."""
+
+    def __init__(self) -> None:
+        self.threads = _RLock()
+        self.is_taken = False  # by the holder of threads
+        self.left: list[tuple[Callable[..., None], tuple[Any, ...]]] = []  # by signal handlers, for that holder
+
+
 is_shared = False  # the program has other processes
-_threads = _RLock()  # a record lock belongs to the whole process
-_held = -1  # the descriptor whose turn the holder of _threads is taking
-_left: list[tuple[Callable[..., None], tuple[Any, ...]]] = []  # by signal handlers, for the holder of _threads
+_turns: dict[int, _Turn] = {}  # by the pipe's inode
 _floor = 0  # turns that began before this time are passed
 
 
@@ -59,29 +67,29 @@ def write(stream: Any, text: str, has_turn: bool = False) -> None:
 
 def call(stream: Any, output: Callable[..., None], *args: Any) -> None:
     """Call output, which writes to stream, while no other thread or process does. A signal handler may call it too."""
-    global _held, _floor
-    fd = _pipe_of(stream)
+    global _floor
+    fd, inode = _pipe_of(stream)
     if fd < 0:
         return output(*args)
     idle = 0
     holder = None
     while True:
-        threads = _threads
+        turn = _turns.get(inode) or _turns.setdefault(inode, _Turn())
         try:
-            if threads.acquire(True, _STEP):
-                outer, _held = _held, fd
+            if turn.threads.acquire(True, _STEP):
+                is_nested, turn.is_taken = turn.is_taken, True
                 try:
                     began = _time.time_ns()
                     if _lock(fd, began):
-                        _run(output, args, is_nested=outer == fd)
+                        _run(turn, output, args, is_nested)
                         break
                 finally:
-                    _held = outer
-                    if outer != fd:
+                    turn.is_taken = is_nested
+                    if not is_nested:
                         _unlock(fd)
         finally:
             try:
-                threads.release()  # a signal handler's exception may have hidden the result of acquire
+                turn.threads.release()  # a signal handler's exception may have hidden the result of acquire
             except RuntimeError:
                 pass
         last, holder = holder, _holder(fd)
@@ -91,6 +99,7 @@ def call(stream: Any, output: Callable[..., None], *args: Any) -> None:
         else:
             idle = idle + 1 if holder == last and _relay.poll(fd, write=True) else 0
         if not length and (pid or idle > _PATIENCE):  # the program's own lock, or the turn of a thread that is stuck
+            _turns.pop(inode, None)  # later lines do not wait for that thread
             return output(*args)
         if idle > _PATIENCE:
             _floor = start + length
@@ -99,29 +108,30 @@ def call(stream: Any, output: Callable[..., None], *args: Any) -> None:
         _time.sleep(_STEP)
 
 
-def _run(output: Callable[..., None], args: tuple[Any, ...], is_nested: bool) -> None:
+def _run(turn: _Turn, output: Callable[..., None], args: tuple[Any, ...], is_nested: bool) -> None:
     """A buffered stream refuses a signal handler that has interrupted a write. Its text then follows that write."""
     try:
         output(*args)
     except RuntimeError as error:
         if not is_nested or _signals.from_handler(error):
             raise
-        _left.append((output, args))
+        turn.left.append((output, args))
     finally:
-        while _left and not is_nested:
-            output, args = _left.pop(0)
+        while turn.left and not is_nested:
+            output, args = turn.left.pop(0)
             output(*args)
 
 
-def _pipe_of(stream: Any) -> int:
-    """Return the descriptor of a stream that needs turns, or -1. Linux keeps a write to a file or terminal whole."""
+def _pipe_of(stream: Any) -> tuple[int, int]:
+    """Return a stream's descriptor and inode. The descriptor is -1 for a file or terminal, which needs no turns."""
     try:
         fd: int = stream.fileno()
-        is_pipe = stat.S_IFMT(_relay.system.fstat(fd).st_mode) in (stat.S_IFIFO, stat.S_IFSOCK)
+        status = _relay.system.fstat(fd)
     except Exception as error:  # a replacement of sys.stderr may have no descriptor
         _signals.reraise(error)
-        return -1
-    return fd if is_pipe and sys.platform == "linux" and not sys.is_finalizing() else -1
+        return -1, 0
+    is_pipe = stat.S_IFMT(status.st_mode) in (stat.S_IFIFO, stat.S_IFSOCK)
+    return (fd if is_pipe and sys.platform == "linux" and not sys.is_finalizing() else -1), status.st_ino
 
 
 def _lock(fd: int, now: int) -> bool:
@@ -155,14 +165,7 @@ def _status(pid: int | str) -> list[bytes]:
     return (_relay.read_file(f"/proc/{pid}/stat") or b"").rpartition(b")")[2].split()
 
 
-def _after_fork() -> None:
-    global _threads, _held
-    _threads = _RLock()
-    _held = -1
-    _left.clear()
-    share()
-
-
-_fork.on_fork(_after_fork)
+_fork.on_fork(_turns.clear)
+_fork.on_fork(share)
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=share)

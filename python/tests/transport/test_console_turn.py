@@ -309,3 +309,41 @@ def test_program_without_children_takes_no_turns(script: Any) -> None:
         logbraid.info("row")
     """)
     assert (done.stdout, done.stderr.split()[-1]) == ("", "row")
+
+
+def test_thread_that_waits_for_one_pipe_does_not_delay_another() -> None:
+    with running("""
+        _console_turn._PATIENCE = 10**9
+        logbraid.setup_logging()
+        join(start(int))
+        other = logging.getLogger("other")
+        other.propagate = False
+        other.addHandler(logging.StreamHandler(sys.stdout))
+        threading.Thread(target=log, args="h").start()
+        input()
+        other.warning("printed")
+    """) as program:
+        program.await_write()
+        program.go_on()
+        assert program.hear() == "printed"
+        assert program.finish() == {"h": 1}
+
+
+def test_stuck_thread_delays_only_one_line() -> None:
+    with running("""
+        def wait_for_thread():
+            '''As a signal handler may, in the middle of the main thread's turn.'''
+            thread = threading.Thread(target=log_twice)
+            thread.start()
+            thread.join()
+
+        def log_twice():
+            for patience in 5, 10**9:
+                _console_turn._PATIENCE = patience
+                log("a", 10)
+
+        logbraid.setup_logging()
+        join(start(int))
+        _console_turn.call(sys.stderr, wait_for_thread)
+    """) as program:
+        assert program.finish() == {"a": 2}
