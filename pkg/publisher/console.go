@@ -20,11 +20,13 @@ import (
 // newConsole returns the writer of single-process mode, in which there is no server, and of the records that cannot be delivered.
 func (r *run) newConsole() *console.Writer {
 	out := r.cfg.Console
-	// In a program without a log the console is its logger's output, and a closed pipe ends the program as it would with any logger.
+	options := console.Options{JSON: r.cfg.ConsoleJSON, Relayed: r.isConsoleRelayed()}
+	// In a program without a log the console is its logger's output. As with any logger, a closed pipe ends the program,
+	// and a line takes no turn, which would almost double its cost.
 	if out != io.Discard && (r.cfg.NATS.Configured() || r.inherited.accessErr != nil) {
+		options.Turns = turns.Of(out)
 		out = sigpipe.Suppress(out)
 	}
-	options := console.Options{JSON: r.cfg.ConsoleJSON, Relayed: r.isConsoleRelayed(), Turns: turns.Of(r.cfg.Console)}
 	return console.New(out, r.id, options)
 }
 

@@ -4,11 +4,13 @@ package programs
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
@@ -48,6 +50,7 @@ if __name__ == "__main__":
 func TestConsoleLinesOfSeveralProcessesStayWhole(t *testing.T) {
 	t.Parallel()
 	message := regexp.MustCompile(`^[^<]*<(a+|b+|c+|g+)>[^>]*$`)
+	outage := fmt.Sprintf("OUTAGE=LOGBRAID_NATS_URL=nats://127.0.0.1:%d LOGBRAID_BUFFER_DIR=none LOGBRAID_CLOSE_TIMEOUT=100ms", freeport.Get(t))
 	for _, c := range []struct {
 		name, script string // "$@" is a Go worker, which ends when its stdin does
 		lines        int
@@ -56,14 +59,14 @@ func TestConsoleLinesOfSeveralProcessesStayWhole(t *testing.T) {
 		{"dir after spawn", `"$PYTHON" main.py spawn 'dir="logs"'`, 60},
 		{"pool under a wrapper", `logbraid run -q -- "$PYTHON" main.py fork ''`, 60},
 		{"pools under two relays", `logbraid run -q -n 2 -- "$PYTHON" main.py fork ''`, 120},
-		{"Go workers beside a pool", `"$@" <&3 & "$@" <&3 & "$PYTHON" main.py fork ''; wait`, 100},
+		{"Go workers in an outage beside a pool", `env $OUTAGE "$@" <&3 & env $OUTAGE "$@" <&3 & "$PYTHON" main.py fork ''; wait`, 100},
 		{"master beside a pool", `logbraid run -q --handler console://stderr -- "$@" <&3 & "$PYTHON" main.py fork ''; wait`, 80},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := newScript(t)
 			j.write("main.py", longLinesScript)
 			harness.Start(t, harness.Command{
-				Role: "long lines", Dir: j.dir, Env: append(j.env, "PYTHON="+j.python("sys")),
+				Role: "long lines", Dir: j.dir, Env: append(j.env, "PYTHON="+j.python("sys"), outage),
 				Args: []string{"sh", "-c", "exec 3<&0; (" + c.script + ") 2>&1 | dd bs=200 of=console", "sh"},
 			}).WaitOK()
 			whole := 0
