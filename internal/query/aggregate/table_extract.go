@@ -36,9 +36,10 @@ type tableRecord struct {
 }
 
 type recordFacts struct {
-	origin  origin
-	isError bool
-	death   *outcome.Death // nil unless it reports one
+	origin    origin
+	isError   bool
+	death     *outcome.Death // nil unless it reports one
+	sharedJob string         // see [filter.TrailerJobResolver]
 }
 
 // A member is one field of a record. A nested field has a dotted name.
@@ -95,7 +96,7 @@ func (b *tableBatch) Add(line []byte) (valid bool) {
 	start := len(b.text)
 	switch {
 	case !own || b.table.readsRows():
-		b.addKey(b.trailer.Trailer, r.members)
+		r.sharedJob = b.addKey(b.trailer.Trailer, r.members)
 	case b.table.keepsAllOwn || record.Level(head.Level) >= record.Warn:
 		b.addKeysOfOwn(r.members)
 		r.members = nil
@@ -142,9 +143,10 @@ func (b *tableBatch) addMember(name, raw []byte) {
 }
 
 // addKey adds the key of a record's row to the text, unless the record lacks one of the key's fields.
-func (b *tableBatch) addKey(tail jsonline.Trailer, members []member) {
+func (b *tableBatch) addKey(tail jsonline.Trailer, members []member) (sharedJob string) {
 	key := b.text
-	if job := b.table.jobOf(tail); len(job) > 0 {
+	job, sharedJob := b.table.jobOf(tail)
+	if len(job) > 0 {
 		key = jsonline.AppendQuoted(key, job)
 	} else {
 		key = appendCanonical(key, valueOf(members, wire.JobField)) // a row of an earlier query may have it
@@ -152,11 +154,12 @@ func (b *tableBatch) addKey(tail jsonline.Trailer, members []member) {
 	for _, name := range b.table.key {
 		raw := valueOf(members, name)
 		if raw == nil {
-			return
+			return ""
 		}
 		key = appendCanonical(append(key, '\t'), raw)
 	}
 	b.text = append(key, '\n')
+	return sharedJob
 }
 
 // addKeysOfOwn is addKey for one of logbraid's records. The report of a death belongs to the run that has died, and to the row
@@ -166,7 +169,8 @@ func (b *tableBatch) addKeysOfOwn(members []member) {
 	members = slices.Clip(members)
 	if run := valueOf(members, wire.DeadRunKey); run != nil {
 		members = append(members, member{[]byte("run"), run})
-		if dead := (jsonline.Trailer{Run: jsonline.Unquote(run), Seq: 1}); len(b.table.jobOf(dead)) > 0 {
+		dead := jsonline.Trailer{Run: jsonline.Unquote(run), Seq: 1}
+		if job, _ := b.table.jobOf(dead); len(job) > 0 {
 			tail = dead
 		}
 	}

@@ -14,15 +14,11 @@ import (
 // A JobResolver returns the ID of a record's job, or "". That is the value of [wire.JobField]. It must be safe for concurrent use.
 type JobResolver func(line []byte) string
 
-// A TrailerJobResolver is a JobResolver for a caller that has scanned the record's trailer. Run and Seq are zero if it has none.
-// The result may alias the trailer, and must not be modified.
-type TrailerJobResolver func(jsonline.Trailer) []byte
-
-// OfLine is the JobResolver.
-func (jobOf TrailerJobResolver) OfLine(line []byte) string {
-	tail, _ := jsonline.ScanTrailer(line)
-	return string(jobOf(tail))
-}
+// A TrailerJobResolver returns the job in which a record's run began. Run and Seq are zero if the record has no trailer. origin may
+// alias the trailer, and must not be modified.
+//
+// After a collector's restart, runs of several origins may log in one job. For their records sharedJob is that job, and otherwise "".
+type TrailerJobResolver func(jsonline.Trailer) (origin []byte, sharedJob string)
 
 // AppendWithJob appends line to dst, adding the job field if the record has a job.
 func (jobOf JobResolver) AppendWithJob(dst, line []byte) []byte {

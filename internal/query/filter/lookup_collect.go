@@ -42,6 +42,7 @@ func (c *LookupCollector) reset() {
 	c.heldBytes = 0
 	for _, l := range c.derived.lookups {
 		l.values = map[string][]string{}
+		l.shared = map[string][]string{}
 		l.inAnyJob = map[string][]bool{}
 		l.narrowed = false
 		l.hasValue = make([]bool, len(l.fields))
@@ -64,15 +65,18 @@ func (c *LookupCollector) Add(line []byte) error { return c.eachKey(line, c.addV
 
 // A keyedRecord is a record that has the key of a lookup.
 type keyedRecord struct {
-	line     []byte // with the extracted fields
-	job      string
-	key      []byte
-	keyInJob []byte // key, followed by job
+	line      []byte // with the extracted fields
+	job       string
+	sharedJob string // see [TrailerJobResolver]
+	key       []byte
+	keyInJob  []byte // key, followed by job
 }
 
 // eachKey calls visit for each lookup whose key a record has. It is safe for concurrent use.
 func (c *LookupCollector) eachKey(line []byte, visit func(*lookup, keyedRecord) error) error {
-	r := keyedRecord{line: line, job: c.jobOf.OfLine(line)}
+	tail, _ := jsonline.ScanTrailer(line)
+	job, sharedJob := c.jobOf(tail)
+	r := keyedRecord{line: line, job: string(job), sharedJob: sharedJob}
 	if c.extracted != nil {
 		r.line = c.extracted.Append(nil, line)
 	}
@@ -114,6 +118,7 @@ func (c *LookupCollector) addValues(l *lookup, r keyedRecord) error {
 		}
 		if has := l.inAnyJob[string(r.key)]; has != nil {
 			has[i] = true
+			c.addSharedValue(l, r, i, value)
 		}
 		switch values := l.values[string(r.keyInJob)]; {
 		case values == nil:
@@ -125,6 +130,27 @@ func (c *LookupCollector) addValues(l *lookup, r keyedRecord) error {
 		}
 	}
 	return c.checkLimits(l)
+}
+
+func (c *LookupCollector) addSharedValue(l *lookup, r keyedRecord, field int, value []byte) {
+	if r.sharedJob == "" {
+		return
+	}
+	key := string(r.key) + r.sharedJob
+	values, known := l.shared[key]
+	if !known {
+		values = make([]string, len(l.fields))
+		l.shared[key] = values
+		c.heldBytes += len(key)
+	}
+	switch {
+	case values == nil:
+	case values[field] == "":
+		values[field] = string(value)
+		c.heldBytes += len(value)
+	case !isSameValue([]byte(values[field]), value):
+		l.shared[key] = nil
+	}
 }
 
 func isSameValue(a, b []byte) bool {

@@ -24,28 +24,42 @@ func (c Catalog) Origins(ctx context.Context) *Origins {
 	return &Origins{ctx: ctx, catalog: c, lookup: newJobLookup(c.Sources)}
 }
 
-// setOrigins sets the origins in the ordered ranges of one run.
-func setOrigins(ranges []source.RunRange) {
-	for i, r := range ranges {
-		ranges[i].Origin = r.Job
-		if i > 0 && !r.ByMaster && !ranges[i-1].ByMaster {
-			ranges[i].Origin = ranges[i-1].Origin
+// setOrigins sets Origin and Shared in a table whose ranges are ordered.
+func setOrigins(table source.JobTable) {
+	shared := map[string]bool{}
+	for _, ranges := range table {
+		for i, r := range ranges {
+			ranges[i].Origin = r.Job
+			if i > 0 && !r.ByMaster && !ranges[i-1].ByMaster {
+				ranges[i].Origin = ranges[i-1].Origin
+				shared[r.Job] = shared[r.Job] || ranges[i].Origin != r.Job
+			}
+		}
+	}
+	for _, ranges := range table {
+		for i, r := range ranges {
+			ranges[i].Shared = shared[r.Job]
 		}
 	}
 }
 
 // Of is a filter.TrailerJobResolver.
-func (o *Origins) Of(tail jsonline.Trailer) []byte {
+func (o *Origins) Of(tail jsonline.Trailer) (origin []byte, sharedJob string) {
 	if job := wire.JobOf(tail.Run); len(job) > 0 {
-		return job
+		return job, ""
 	}
-	return jsonline.UnsafeBytes(o.lookup.rangeOf(o.ctx, tail).Origin)
+	r := o.lookup.rangeOf(o.ctx, tail)
+	if r.Shared {
+		sharedJob = r.Job
+	}
+	return jsonline.UnsafeBytes(r.Origin), sharedJob
 }
 
 // OfLine is a filter.JobResolver.
 func (o *Origins) OfLine(line []byte) string {
 	tail, _ := jsonline.ScanTrailer(line)
-	return string(o.Of(tail))
+	origin, _ := o.Of(tail)
+	return string(origin)
 }
 
 // Widen returns a request for all records that share an origin with one of req's job. That is req itself, unless a run has

@@ -88,14 +88,27 @@ func writeStudies(l *jobLog, random *rand.Rand, conflicting bool) (all []studyRe
 func lookUpInModel(all []studyRecord, r studyRecord) (row [3]string, conflict bool) {
 	row = [3]string{r.fields["id"], r.fields["fast"], r.fields["slow"]}
 	hasKey := r.fields["study"] != "" && r.fields["trial"] != ""
+	var inJob [3]string
+	twoSearches := false
 	for _, other := range all {
 		sameKey := other.fields["study"] == r.fields["study"] && other.fields["trial"] == r.fields["trial"]
 		for i, name := range []string{"fast", "slow"} {
-			if value := other.fields[name]; hasKey && sameKey && other.origin == r.origin && value != "" {
+			value := other.fields[name]
+			if !hasKey || !sameKey || value == "" {
+				continue
+			}
+			if other.origin == r.origin {
 				conflict = conflict || row[i+1] != "" && row[i+1] != value
 				row[i+1] = value
 			}
+			if other.job == r.job {
+				twoSearches = twoSearches || inJob[i+1] != "" && inJob[i+1] != value
+				inJob[i+1] = value
+			}
 		}
+	}
+	if !twoSearches {
+		row = [3]string{row[0], cmp.Or(row[1], inJob[1]), cmp.Or(row[2], inJob[2])}
 	}
 	return row, conflict
 }
@@ -112,7 +125,7 @@ func TestLookupAgreesWithModel(t *testing.T) {
 				"id=*":            func([3]string) bool { return true },
 				"id<60":           func(row [3]string) bool { return testutil.Value(strconv.Atoi(row[0])) < 60 }, // the other records still give their fields
 				"id=* not fast=*": func(row [3]string) bool { return row[1] == "" },
-				"zero=0":          func(row [3]string) bool { return row[1] != "" && row[2] != "" },
+				"zero=0":          func(row [3]string) bool { return row[1] != "" && strings.TrimPrefix(row[2], "-") == row[1] },
 			} {
 				var want [][3]string
 				var mustConflict, mayConflict bool
@@ -135,6 +148,30 @@ func TestLookupAgreesWithModel(t *testing.T) {
 					t.Fatalf("seed %d, round %d, job %q, filter %s:\n got %v\nwant %v", seed, round, job, expression, got, want)
 				}
 			}
+		}
+	}
+}
+
+func TestLookupJoinsSchedulerWithWorkersThatBeganAfterRestart(t *testing.T) {
+	l := newJobLog(t)
+	scheduler, worker, otherSearch := wire.NewRunID(), wire.NewRunID(), wire.NewRunID()
+	l.collect(jobA)
+	l.log(scheduler, "s", "planned", `,"trial":1,"fast":10`)
+	l.collect(jobB)
+	l.log(scheduler, "s", "planned", `,"trial":2,"fast":20`)
+	l.log(scheduler, "s", "planned", `,"trial":3,"fast":30,"slow":90`)
+	l.log(otherSearch, "o", "planned", `,"trial":3,"fast":31`)
+	l.log(worker, "w", "done", `,"id":1,"trial":1`) // the value from before the restart may be another search's
+	l.log(worker, "w", "done", `,"id":2,"trial":2`)
+	l.log(worker, "w", "planned", `,"trial":4,"fast":40`)
+	l.log(otherSearch, "o", "done", `,"id":3,"trial":3`)
+	l.log(scheduler, "s", "done", `,"id":4,"trial":3`)
+	l.log(scheduler, "s", "done", `,"id":5,"trial":4`)
+	want := [][3]string{{"1"}, {"2", "20"}, {"3", "31"}, {"4", "30", "90"}, {"5", "40"}}
+	for _, job := range []string{"", jobB} {
+		got, err := readLookedUp(t, open(t, l.dir()), job, filter.Spec{Lookup: []string{"fast,slow by trial"}, Filters: []string{"msg=done"}})
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("job %q: got %v, %v; want %v", job, got, err, want)
 		}
 	}
 }

@@ -130,6 +130,8 @@ type RunRange struct {
 	ByMaster bool `json:"by_master,omitempty"`
 	// Origin is the job in which the run began, as far as only collectors have restarted since. Package jobs sets it.
 	Origin string `json:"-"`
+	// Shared means that some run has continued into Job from an earlier one. Package jobs sets it.
+	Shared bool `json:"-"`
 }
 
 // A JobTable has the ranges of each run.
