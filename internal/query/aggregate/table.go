@@ -95,6 +95,7 @@ func newTable(spec TableSpec, jobOf filter.TrailerJobResolver) *table {
 	spec.MaxGroups = cmp.Or(spec.MaxGroups, DefaultMaxGroups)
 	spec.LimitAdvice = cmp.Or(spec.LimitAdvice, filter.DefaultLimitAdvice)
 	t := &table{TableSpec: spec, jobOf: jobOf, seed: maphash.MakeSeed(), byKey: map[string]*tableRow{}, fields: map[string]*tableField{}}
+	t.splits.origins = map[[2]string]string{}
 	t.key = slices.DeleteFunc(withoutRepeats(SplitNames(spec.Key)), func(name string) bool { return name == wire.JobField })
 	t.named = withoutRepeats(slices.Concat(t.key, SplitNames(spec.Columns), []string{spec.Sort, spec.Per}))
 	return t
@@ -102,16 +103,4 @@ func newTable(spec TableSpec, jobOf filter.TrailerJobResolver) *table {
 
 func (t *table) scan(ctx context.Context, log *reader.Log, req reader.Request) (notes []string, err error) {
 	return log.ScanParallel(ctx, req, func() reader.Batch { return newTableBatch(t, req.Filter.Derived) })
-}
-
-// hints explains an empty table, and the fields that no record has.
-func (t *table) hints(ctx context.Context, log *reader.Log, f filter.Filter) ([]string, error) {
-	if len(t.rows) > 0 {
-		return log.ResolveHints(ctx, filter.NewHintsForMatches(f, slices.DeleteFunc(SplitNames(t.Columns), t.isKnown)...))
-	}
-	hints, err := log.ResolveHints(ctx, filter.NewHints(f, t.key...))
-	if len(hints) == 0 && t.sawRecordWithoutKey {
-		hints = append(hints, "no matching record has a value for "+strings.Join(t.key, " and "))
-	}
-	return append(hints, log.OutOfRangeNote(ctx, f)), err
 }

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/logbraid/logbraid/internal/base/english"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -212,41 +211,4 @@ func sortValueOf(cell []byte) sortValue {
 		return sortValue{0, cell}
 	}
 	return sortValue{1, cell}
-}
-
-// columnNotes returns the notes on the program's columns. Some may be empty.
-func (t *table) columnNotes() []string {
-	notes := []string{t.mixedRowsNote()}
-	if t.omittedColumn {
-		notes = append(notes, fmt.Sprintf("a table has at most %s of the program's fields, with names of up to %s bytes; "+
-			"to see one that was left out, name it in --columns", text.FormatCount(maxTableColumns), text.FormatCount(maxNameLength)))
-	}
-	return notes
-}
-
-// mixedRowsNote returns a warning if a field that most rows have once has several values in a row, or "". Once in each run, by
-// the same call, also counts as once, since two searches of the same length give every row two values.
-func (t *table) mixedRowsNote() string {
-	for _, f := range t.columns {
-		var once, mixed int
-		for _, r := range t.rows {
-			c := r.cell(f)
-			if c.raw != nil && !c.repeats {
-				once++
-			}
-			if c.differs {
-				mixed++
-			}
-		}
-		if mixed == 0 || 2*once <= len(t.rows) || jsonline.IsReservedKey(f.name) {
-			continue
-		}
-		advice := "add a field that tells them apart to the key"
-		if !slices.Contains(t.key, "run") {
-			advice = fmt.Sprintf("%q keeps them apart", "table "+strings.Join(slices.Concat([]string{"run"}, t.key), ","))
-		}
-		return fmt.Sprintf("%q has several values in %s, and the last is shown; if several searches share a job, %s",
-			f.name, english.Count(mixed, "row", "rows"), advice)
-	}
-	return ""
 }

@@ -44,6 +44,7 @@ type table struct {
 	firstField  *tableField   // of the latest record; see tableField.next
 	lastRow     *tableRow     // the latest result of rowOf; consecutive records often have one key
 	recordCount uint64
+	splits      splitKeys
 
 	sawRecordWithoutKey, omittedColumn bool
 }
@@ -93,6 +94,7 @@ func (t *table) addRecord(r *tableRecord) {
 	var row *tableRow // only logbraid's records have several rows, and those have no members
 	for key := range bytes.Lines(r.keys) {
 		row = t.rowOf(key[:len(key)-1])
+		t.splits.add(key, r.sharedJob, row != nil)
 		if t.phase != chooseRows && row != nil && row.lastRecord != t.recordCount { // several tasks may have one key
 			row.lastRecord = t.recordCount
 			row.addRecord(r, stamp)

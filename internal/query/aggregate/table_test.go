@@ -110,6 +110,32 @@ func TestTableOfOneJobReadsOnlyThatJob(t *testing.T) {
 	}
 }
 
+func TestTableNotesKeyThatRestartSplits(t *testing.T) {
+	const started = `"level":"info","logger":"logbraid","msg":"logbraid collector started","command":"logbraid collect"`
+	for name, tt := range map[string]struct {
+		where        []string
+		afterRestart []string
+		wantNote     bool
+	}{
+		"a scheduler and a later worker": {nil, []string{`a/R "n":2,"lr":2`, `a/S "n":2,"score":9`}, true},
+		"only the worker's row":          {[]string{"score=9"}, []string{`a/R "n":2,"lr":2`, `a/S "n":2,"score":9`}, true},
+		"only another row":               {[]string{"n=1"}, []string{`a/R "n":2,"lr":2`, `a/S "n":2,"score":9`}, false},
+		"workers with their own trials":  {nil, []string{`a/R "n":1,"score":8`, `a/S "n":2,"score":9`}, false},
+		"a new search beside a daemon":   {nil, []string{`a/R "load":1`, `a/S "n":1,"score":9`}, false},
+	} {
+		before := []string{`logbraid/AAAAAAAAAA ` + started, `a/R "n":1,"lr":1`, `logbraid/BBBBBBBBBB ` + started}
+		lines := tableLines(append(before, tt.afterRestart...)...)
+		for i := range lines {
+			lines[i] = strings.Replace(lines[i], `"logbraid","worker":"w"`, `"logbraid","worker":"collector"`, 1)
+		}
+		req := reader.Request{Filter: testutil.Value(filter.Spec{Where: tt.where}.Parse(modelStart))}
+		r := testutil.Value(RunTable(t.Context(), logOf(t, lines), req, TableSpec{Key: []string{"n"}}))
+		if got := strings.Contains(fmt.Sprint(r.Notes), "have separate rows"); got != tt.wantNote {
+			t.Errorf("%s: got the notes %q, want one on separate rows: %v", name, r.Notes, tt.wantNote)
+		}
+	}
+}
+
 func TestTableNotesRowsThatMixSearches(t *testing.T) {
 	// search logs a parameter once in each trial, and a loss twice.
 	search := func(identity string, trials int, lr float64) (records []string) {
@@ -133,6 +159,7 @@ func TestTableNotesRowsThatMixSearches(t *testing.T) {
 		"a trial that is retried":      {"n", append(search("a/R", 5, 0.1), search("a/S", 1, 0.1)...), ""},
 		"an order through two workers": {"n", []string{
 			`a/R "level":"info","logger":"","msg":"placed","n":1,"state":1`, `a/S "level":"info","logger":"","msg":"shipped","n":1,"state":2`}, ""},
+		"a trial in two processes":      {"n", []string{`a/R "n":1,"pid":7`, `a/R "n":2,"pid":7`, `a/S "n":1,"pid":8`}, ""},
 		"requests through two services": {"n", append(search("a/R", 5, 0.1), search("b/S", 5, 0.2)...), ""},
 	} {
 		r := testutil.Value(runTable(t, filter.Spec{}, TableSpec{Key: []string{tt.key}}, tt.records...))

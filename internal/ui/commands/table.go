@@ -2,6 +2,8 @@ package commands
 
 import (
 	"cmp"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -76,11 +78,14 @@ func addLimitFlags(fs *pflag.FlagSet, limit *int, per *string) {
 }
 
 // splitKeyArgs separates the arguments of "table". A field may have a dot, or the name of a file in the current directory, so
-// if every argument could name a log, the first is the key.
+// if every argument could name a log, the first is the key. An existing file with an extension is never the key.
 func splitKeyArgs(args []string) (files, key []string) {
 	files, key = splitFileArgs(args, func(string) bool { return false })
-	if len(key) == 0 && len(files) > 0 {
-		return files[1:], files[:1]
+	if len(key) > 0 || len(files) == 0 {
+		return files, key
 	}
-	return files, key
+	if _, err := os.Stat(files[0]); err == nil && filepath.Ext(files[0]) != "" {
+		return files, nil
+	}
+	return files[1:], files[:1]
 }

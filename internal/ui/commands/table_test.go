@@ -59,6 +59,11 @@ func TestTableCommand(t *testing.T) {
 		{`logbraid table trial --sort gian`, 2, `^[^\n]*--sort="gian": is not among the columns: [^\n]*gain`},
 		{`logbraid table trial --max-groups 11`, 1, `^[^\n]*more than 11 rows; .*raise --max-groups$`},
 		{`logbraid table`, 2, `must name the field`},
+		{`logbraid table trial --where optimizer=adam --level error search.log`, 0, `add --lookup "optimizer by trial"$`},
+		{`logbraid table search.log`, 2, `must name the field`},
+		{`logbraid table trial --where optimizer=adam --where 'score>0.5' search.log`, 0, `add --lookup "optimizer by trial"$`},
+		{`logbraid table trial --where optimizer=adam --where 'score>0.5' --lookup "optimizer by trial" --columns score --csv search.log`,
+			0, `^trial,score\n1,0.7$`},
 		{`logbraid table trial, --per fast --columns a,,b --json --csv`, 2, `(?s)needs --limit.*must name.*empty field name.*--json`},
 
 		{`logbraid query 'max(gain)' --by worker,trial --logger trades --sort 'max(gain)' --limit 1 --per worker --csv`, 0, `\)\nw4,9,9\nw1,6,6$`},
