@@ -55,6 +55,30 @@ func (s *Set) noteIfSought(g *Group) {
 	}
 }
 
+// noteIfNarrowerIsSought takes a candidate and the words of the group that it joins. A read of fewer records may have seen only some
+// of those words vary, and has then shown the ID of a group between the two.
+func (s *Set) noteIfNarrowerIsSought(candidate *Group, wider []string) {
+	if s.SoughtID == "" || s.sought != nil {
+		return
+	}
+	var varying []int
+	for i, word := range wider {
+		if word != candidate.words[i] && len(varying) < 2*maxVaryingWords { // each one doubles the work
+			varying = append(varying, i)
+		}
+	}
+	for subset := 1; subset < 1<<len(varying)-1; subset++ {
+		narrower := *candidate
+		narrower.words = slices.Clone(candidate.words)
+		for bit, i := range varying {
+			if subset&(1<<bit) != 0 {
+				narrower.words[i] = anyWord
+			}
+		}
+		s.noteIfSought(&narrower)
+	}
+}
+
 // Sought returns the groups with SoughtID, newest first, or else those that have its records. An alert may name a group before
 // further records show that one of its words varies, which changes the ID. Several results are rare.
 func (s *Set) Sought() []*Group {
