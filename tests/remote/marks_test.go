@@ -40,3 +40,26 @@ func TestErrorsOutlastsAFailedCallForMarks(t *testing.T) {
 		}
 	}
 }
+
+// A retry for each new group would hold up the lines of the pages that answer.
+func TestFollowerDoesNotRetryTheCallForMarks(t *testing.T) {
+	t.Parallel()
+	errorLine := func(seq int, msg string) string { return strings.Replace(line(seq, msg), `"info"`, `"error"`, 1) }
+	dir := writeLog(t, errorLine(1, "first"))
+	page := httputil.NewSingleHostReverseProxy(testutil.Value(url.Parse(servePage(t, dir))))
+	var calls atomic.Int64
+	proxy := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if path.Base(r.URL.Path) == "marks" && calls.Add(1) > 1 {
+			w.WriteHeader(http.StatusBadGateway)
+			return
+		}
+		page.ServeHTTP(w, r)
+	})
+	follower := start(t, "errors", "-f", proxy)
+	awaitOutput(t, follower, "first")
+	testutil.AppendFile(t, dir+"/app.jsonl", errorLine(2, "disk full"))
+	awaitOutput(t, follower, "disk full")
+	if got := calls.Load(); got > 2 {
+		t.Errorf("got %d calls for marks, want one for the list and at most one for the new group", got)
+	}
+}

@@ -50,7 +50,11 @@ func readMarks(ctx context.Context, dirs []string) (all markList) {
 		for _, note := range list.Notes {
 			all.Notes = append(all.Notes, pages[i].Label(note))
 		}
-		if err := errs[i]; err != nil && !remote.IsUnknownCall(err) { // an older page has no marks
+		err := errs[i]
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = pages[i].Unavailable(errors.New("it did not answer in time"))
+		}
+		if err != nil && !remote.IsUnknownCall(err) { // an older page has no marks
 			all.Notes = append(all.Notes, "muted and resolved groups may not be marked: "+err.Error())
 			all.interrupted = all.interrupted || remote.IsInterruption(err)
 		}
