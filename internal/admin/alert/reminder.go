@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	typed "github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/base/shell"
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
@@ -41,7 +42,7 @@ func (w *watcher) reminderLine() line {
 }
 
 func (w *watcher) describeReminder(list []*groups.Group) string {
-	hint := typed.RewriteCommands(muteHint)
+	hint := typed.RewriteCommands(muteHint) + " --dir " + text.Printable(shell.Quote(w.dir))
 	room := maxMessageLen - len(w.message([]string{hint}, nil).String())
 	var lines, rest []string
 	for i, g := range list {

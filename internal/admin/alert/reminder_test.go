@@ -92,7 +92,7 @@ func TestReminderListsWhatHasOccurredSinceItWasNamed(t *testing.T) {
 		}
 		l.wantAlerts("shop: still failing: disk full | 48 x, last 00:00:10Z\n" +
 			"shop: still failing: no route to host | 1 x, last 01-01 00:00Z\n" +
-			"to stop the alerts of one: logbraid mute ID --for 7d\non ")
+			"to stop the alerts of one: logbraid mute ID --for 7d --dir ")
 	})
 }
 
