@@ -93,6 +93,7 @@ func TestMuteAndResolveRefuseBadInput(t *testing.T) {
 	wantRun(t, dir, "mute --for 2h", 2, `give a group's ID`)
 	wantRun(t, dir, "mute "+id+" --for 2", 2, `not a duration.*forever`)
 	wantRun(t, dir, "mute "+id+" --for -1h", 2, `must be positive`)
+	wantRun(t, dir, "unmute "+id, 2, `did you mean .*resolve`)
 	wantRun(t, dir, "mute etl --for 2h", 2, `silent apps cannot be muted`)
 	wantRun(t, dir, "mute 000000 --for 2h", 1, `no group 000000`)
 	wantRun(t, dir, "resolve 000000", 1, `no group 000000`)

@@ -21,6 +21,8 @@ comes. The group's usual rate is learned again, and its mute ends.
 It needs the log directory, but no collector.`,
 		Example: `  logbraid resolve a7a5cd`,
 		Args:    cli.ExactArgs(1),
+
+		SuggestFor: []string{"unmute"},
 	}
 	addMarkDirsFlag(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
