@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +47,7 @@ type crashLoop struct {
 
 	// The newest report of a death.
 	Group      string    `json:"group"`           // the Key of its group
-	Cause      string    `json:"cause,omitempty"` // the Key of the error that the process logged last
+	Cause      string    `json:"cause,omitempty"` // the Key of the error or warning that the process logged last
 	Last       time.Time `json:"last"`
 	ReadAt     time.Time `json:"read"` // by our clock, since the record's may be wrong
 	Unobserved bool      `json:"unobserved,omitempty"`
@@ -83,10 +84,14 @@ func (w *watcher) countInLoop(g *groups.Group, r deathReport) {
 	l.Unobserved = r.Cause == outcome.Died || r.Cause == outcome.Unclosed
 	l.End = ""
 	l.DeadRuns = appendKeepingLast(l.DeadRuns, r.run, maxDeadRuns)
+	if r.Cause == outcome.Crashed { // a parent's report may follow, with only the exit status
+		l.Cause = g.Key()
+	} else if r.isFirst {
+		l.Cause = w.findCause(g.Last, r)
+	}
 	if !r.isFirst {
 		return
 	}
-	l.Cause = w.lastErrorBefore(g.Last, r)
 	l.Deaths++
 	l.Recent = appendKeepingLast(l.Recent, g.Last, loopDeaths)
 	if !l.isOpen() && len(l.Recent) == loopDeaths && g.Last.Sub(l.Recent[0]) <= loopPeriod {
@@ -99,18 +104,24 @@ func appendKeepingLast[T any](list []T, v T, limit int) []T {
 	return append(list[max(0, len(list)+1-limit):], v)
 }
 
-// lastErrorBefore returns the Key of the error that a worker logged just before its death, or "". An exit status does not say why.
-func (w *watcher) lastErrorBefore(at time.Time, r deathReport) string {
+// findCause returns the Key of the last error that a worker logged just before its death, or else of the last warning, or "". An exit
+// status does not say why.
+func (w *watcher) findCause(at time.Time, r deathReport) string {
 	if r.Cause == outcome.OutOfMemory { // that is the cause
 		return ""
 	}
+	warning := ""
 	for _, g := range w.groups.All() {
 		isOfWorker := g.App == r.app && slices.Contains(g.Workers, r.worker) && !wire.IsOutcomeLogger(g.Logger)
-		if isOfWorker && g.IsError() && at.Sub(g.Last).Abs() < deathLag {
+		if !isOfWorker || at.Sub(g.Last).Abs() >= deathLag {
+			continue
+		}
+		if g.IsError() {
 			return g.Key()
 		}
+		warning = cmp.Or(warning, g.Key())
 	}
-	return ""
+	return warning
 }
 
 // judgeLoops decides how the loops without a recent death have ended. counts is collector.Stats.Apps.
@@ -171,10 +182,14 @@ func (w *watcher) loopLines() (lines []line) {
 		if l.End == appMissing {
 			headline = "has not returned after a crash loop"
 		}
-		details := fmt.Sprintf("%d deaths, the last at %s%s", l.Deaths, formatTime(l.Last), w.describeCause(l))
+		death := withoutTime(g.Example)
+		if appOf(g) != app { // a worker of another app has vanished since
+			death = g.Text
+		}
+		details := fmt.Sprintf("%d deaths, the last at %s", l.Deaths, formatTime(l.Last))
 		lines = append(lines, line{
 			key:      "crash loop of " + app,
-			text:     formatApp(app) + ": " + headline + ": " + withoutTime(g.Example) + groups.BriefSeparator + details,
+			text:     joinParts(formatApp(app)+": "+headline+": "+death, details, w.describeCause(l)),
 			groupID:  g.ID,
 			markSent: func() { w.closeLoop(app, g); w.markNamed(g) },
 		})
@@ -190,16 +205,17 @@ func (w *watcher) groupOfEndedLoop(l *crashLoop) *groups.Group {
 	return w.groupByKey(l.Group)
 }
 
-// dropUntoldLoopEnds closes the loops whose end is no news: those that are muted, and those of a job that has only failed as in its
-// earlier runs.
+// dropUntoldLoopEnds closes the loops whose end is no news: those that are muted, and those of a job that has only failed as in the
+// run whose loop's end has alerted.
 func (w *watcher) dropUntoldLoopEnds() {
 	for app, l := range w.loops {
 		g := w.groupOfEndedLoop(l)
 		if g == nil {
 			continue
 		}
-		isTold := func(d deaths) bool { return d.Untold > 0 || !d.ToldAt.Before(l.Since) }
-		if w.isMuted(g) || !isTold(w.deaths[app]) && !isTold(w.deaths[g.App]) {
+		d := w.deaths[app]
+		isRepeat := g.App == app && d.LoopEnd != "" && d.Untold == 0
+		if w.isMuted(g) || isRepeat {
 			delete(w.loops, app)
 		}
 	}
@@ -207,12 +223,15 @@ func (w *watcher) dropUntoldLoopEnds() {
 
 // closeLoop is called when a loop's end has alerted. g is the group of its last death, which may be the collector's.
 func (w *watcher) closeLoop(app string, g *groups.Group) {
+	l := w.loops[app]
 	for _, key := range []string{app, g.App} {
 		d := w.deaths[key]
-		d.Untold = 0
-		if w.loops[app].End == appReturned {
+		if !d.Last.After(l.Last) { // otherwise a worker of another app has vanished since
+			d.Untold = 0
+		}
+		d.LoopEnd = l.End
+		if l.End == appReturned {
 			d.Pause = 0
-			d.Cleared = true
 		}
 		w.deaths[key] = d
 	}
@@ -225,5 +244,20 @@ func (w *watcher) describeCause(l *crashLoop) string {
 	if g == nil || l.Cause == l.Group {
 		return ""
 	}
-	return groups.BriefSeparator + "its last error: " + briefText(g, maxLineLen/2)
+	return "its last " + levelNoun(g.Level) + ": " + briefText(g, maxLineLen/2)
+}
+
+// describeCauseOf is describeCause for the line of a group, if that has its app's newest death.
+func (w *watcher) describeCauseOf(g *groups.Group) string {
+	l := w.loops[appOf(g)]
+	if l == nil || l.Group != g.Key() {
+		return ""
+	}
+	cause := w.groupByKey(l.Cause)
+	hasOwnLine := cause != nil && w.dueChange(cause) == newGroup
+	isFirstDeath := !g.Returned && !l.isOpen()
+	if w.dueChange(g) == newGroup && (hasOwnLine || isFirstDeath) {
+		return ""
+	}
+	return w.describeCause(l)
 }

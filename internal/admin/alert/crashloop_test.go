@@ -17,8 +17,10 @@ import (
 func (s *scene) crash() {
 	s.worker = "w1"
 	s.logError("no such table")
-	s.ending(record.Error, wire.MsgWorkerFailed, "w1", `,"exit_status":1`)
+	s.exit()
 }
+
+func (s *scene) exit() { s.ending(record.Error, wire.MsgWorkerFailed, "w1", `,"exit_status":1`) }
 
 // crashLoop crashes n times, 20 seconds apart.
 func (s *scene) crashLoop(n int) {
@@ -128,6 +130,78 @@ func TestCrashLoops(t *testing.T) {
 				time.Sleep(12 * time.Minute)
 			}
 			s.wantAlerts("new error", "more deaths", loopOver)
+		},
+		"a supervisor's loop follows a single death": func(s *scene) {
+			s.startJobOf("./shop")
+			s.crash()
+			s.wantAfter(20*time.Minute, "new error")
+			for range 3 {
+				s.startJobOf("./shop")
+				s.crash()
+			}
+			s.startJobOf("./shop")
+			s.log(record.Info, "started")
+			s.wantAfter(11*time.Minute, loopOver+exitAndCause+"3 deaths")
+		},
+		"a job ends each run with its deaths": func(s *scene) {
+			for range 3 {
+				s.startJobOf("./trials")
+				s.crashLoop(3)
+				time.Sleep(12 * time.Minute)
+			}
+			s.wantAlerts("new error", "more deaths", notReturned)
+		},
+		"the end of a loop leaves another app's death": func(s *scene) {
+			for i := range 20 {
+				s.vanish(fmt.Sprint("R", i))
+				time.Sleep(45 * time.Second)
+			}
+			time.Sleep(time.Minute)
+			s.takeAlerts()
+			s.log(record.Info, "started")
+			s.ending(record.Warn, wire.MsgVanished, wire.CollectorWorkerName, `,"of_app":"mail","of_worker":"w1","of_run":"M"`)
+			s.wantAfter(11*time.Minute, loopOver+wire.MsgVanished+" | 20 deaths", "mail: ")
+		},
+		"a warning is the cause if there is no error": func(s *scene) {
+			s.worker = "w1"
+			s.log(record.Warn, "permission denied")
+			s.exit()
+			s.wantAfter(3*time.Minute, "new warning")
+			s.worker = "w1"
+			s.log(record.Warn, "permission denied")
+			s.exit()
+			s.wantAfter(5*time.Minute, "| its last warning: permission denied")
+			s.worker = "w1"
+			s.logError("no such table")
+			time.Sleep(time.Second)
+			s.log(record.Warn, "shutting down")
+			s.exit()
+			s.wantAfter(time.Minute, "| its last error: no such table")
+		},
+		"a panic is the cause of the exit that follows it": func(s *scene) {
+			for i := range 3 {
+				run := fmt.Sprint("R", i)
+				s.logger, s.worker, s.run = wire.OwnLogger, "w1", run
+				s.log(record.Fatal, "panic: nil map")
+				s.ending(record.Error, wire.MsgWorkerFailed, "w1", `,"exit_status":2`)
+				time.Sleep(20 * time.Second)
+			}
+			s.wantAfter(11*time.Minute, "new error", "| its last error: panic: nil map", "| its last error: panic: nil map")
+		},
+		"the third loop of a day names a cause that is still known": func(s *scene) {
+			for range 2 {
+				s.crash()
+				s.wantAfter(2*time.Hour, "no such table | ERROR")
+			}
+			s.crash()
+			s.wantAfter(time.Minute, "shop: error is back: "+exitAndCause+"its last error: no such table")
+		},
+		"a loop that outlasts its mute names its cause": func(s *scene) {
+			s.crash()
+			s.wantAfter(time.Minute, "new error")
+			s.mute(s.group("worker failed"), 90*time.Second)
+			s.crashLoop(6)
+			s.wantAlerts("goes on after its mute: " + exitAndCause + "6 records since its last alert | its last error: no such table")
 		},
 		"a muted loop is silent, and still listed": func(s *scene) {
 			s.crash()

@@ -23,7 +23,7 @@ type deaths struct {
 	ToldAt time.Time     `json:"told_at,omitzero"`
 	Pause  time.Duration `json:"pause,omitempty"` // from ToldAt to the next alert
 
-	Cleared bool `json:"cleared,omitempty"` // the last alert was the all-clear of a crash loop
+	LoopEnd loopEnd `json:"loop_end,omitempty"` // "" unless the last alert was the end of a crash loop
 
 	// RerunAt is the first death of a job that started after the previous death. That job only fails as it did before, which
 	// its command has alerted of.
@@ -39,7 +39,7 @@ func (d *deaths) add(cause string, at, knownJobStart time.Time) {
 	if isRerun {
 		d.RerunAt = at
 	}
-	loopsAgain := d.Cleared && isRerun && at.Sub(d.Last) < loopCalm // a supervisor restarts the job
+	loopsAgain := d.LoopEnd == appReturned && isRerun && at.Sub(d.Last) < loopCalm // a supervisor restarts the job
 	d.Last = at
 	byItself := cause == outcome.Failed || cause == outcome.Crashed
 	if !byItself || loopsAgain || at.Sub(d.RerunAt).Abs() >= firstDeathPause {
@@ -50,6 +50,6 @@ func (d *deaths) add(cause string, at, knownJobStart time.Time) {
 func (d *deaths) markTold(now time.Time) {
 	d.Untold = 0
 	d.ToldAt = now
-	d.Cleared = false
+	d.LoopEnd = ""
 	d.Pause = min(max(2*d.Pause, firstDeathPause), maxDeathPause)
 }
