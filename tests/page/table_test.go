@@ -283,6 +283,23 @@ func TestLiveTableKeepsItsPlace(t *testing.T) {
 	b.checkValue(place, before)
 }
 
+func TestTablePinsItsKeyOnlyIfOtherColumnsStayVisible(t *testing.T) {
+	b := open(t)
+	b.do(chromedp.EmulateViewport(360, 700))
+	m, log := start(t, t.TempDir(), "127.0.0.1:0")
+	log.Info("done", "order", 1, "request", "027b97bf-f3cc-3e09-898b-22520218664e")
+	const keyStays = `(grid => {
+		grid.scrollLeft = grid.scrollWidth
+		return grid.querySelector("td.pinned").getBoundingClientRect().left >= grid.getBoundingClientRect().left
+	})(document.querySelector(".grid"))`
+	b.openQuery(m.PageURL() + "#table=order")
+	b.awaitText(".grid td.pinned", "1")
+	b.checkValue(keyStays, "true")
+	b.changeQuery("table=request")
+	b.awaitText(".grid td.pinned", "027b97bf")
+	b.checkValue(keyStays, "false")
+}
+
 func TestLinesOnLogarithmicAxes(t *testing.T) {
 	b := open(t)
 	b.openQuery(serve(t, searchLog(t, 101)) + "#func=max(trial)&by=trial&curve=1")

@@ -65,6 +65,8 @@ export function showRows(shown) {
   if (now.row !== before.row && chosen >= 0) moveCursor(chosen)
   before = now
   drawVisibleRows()
+  const keyWidth = head.querySelector(".pinned")?.offsetWidth
+  table.classList.toggle("wide-key", keyWidth > grid.clientWidth / 2) // if pinned, it would cover the other columns
 }
 
 Object.assign(grid, {tabIndex: 0, role: "grid", ariaLabel: "Table. The arrow keys choose a row, and Enter shows its records."})
