@@ -144,6 +144,7 @@ func TestTable(t *testing.T) {
 		"scatter":  plotTable,
 		"keyboard": useTableByKeyboard,
 		"phone":    useTableOnPhone,
+		"changes":  changeTable,
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := tab{t, browser.ctx}
@@ -186,6 +187,27 @@ func showRowRecords(b tab, command tableCommand) {
 	b.until(`!void (document.querySelector("#filter").value = "level=error") && !document.forms.filters.requestSubmit()`)
 	b.awaitText("#query-note", "6 rows")
 	b.awaitText("#live-note", "6 records")
+}
+
+func changeTable(b tab, command tableCommand) {
+	// No failed trial has a score.
+	b.changeQuery("table=trial&filter=level%3Derror&sort=score&reverse=1")
+	b.checkTable(command.rows("--level", "error", "--sort", "score", "--reverse"))
+
+	// Back returns to the chosen row.
+	b.changeQuery("table=trial")
+	b.do(chromedp.Focus(chromedp.CSS(".grid")))
+	b.press(kb.End + kb.Enter)
+	last := command.rows()[119]
+	b.awaitTrial(command, last)
+	b.click("#table-close")
+	b.until(`!history.back()`)
+	b.awaitTrial(command, last)
+
+	// The old rows cannot be clicked while those of another key are read. No answer can arrive within the same script.
+	b.awaitLoaded()
+	b.checkValue(`(document.querySelector("[data-field=optimizer] .tabulate").click(), document.querySelectorAll(".grid td").length)`, "0")
+	b.awaitText("#query-note", "6 rows")
 }
 
 func plotTable(b tab, command tableCommand) {

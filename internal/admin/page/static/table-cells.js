@@ -30,7 +30,7 @@ function sortNumber(cell) {
 // sortedRows orders rows as "logbraid table --sort" does: the largest first, with texts after numbers and missing values last in
 // both directions. Without a column they keep the server's order.
 export function sortedRows(rows, column, reverse) {
-  if (!column) return reverse ? [...rows].reverse() : rows
+  if (!column) return rows
   const entries = rows.map(row => {
     const cell = row.cells[column.index], number = sortNumber(cell), text = typeof cell === "string" ? cell : ""
     return Number.isNaN(number) ? {row, kind: cell === null ? 2 : 1, number: 0, text} : {row, kind: 0, number, text}

@@ -53,13 +53,14 @@ function columnHead(column, sortedBy) {
   return e
 }
 
-// showRows fills the grid. It scrolls to the top for a new order, and to a row that was just chosen.
+// showRows fills the grid. It scrolls to the top for a new table or order, and to a row that was just chosen.
 export function showRows(shown) {
   ({columns, rows} = shown)
+  if (shown.isNew) before = {}
   refill(head, columns.map(column => columnHead(column, shown.sortedBy)))
   fullHeight.style.height = (rows.length + 1) * rowHeight + "px"
   grid.ariaRowCount = rows.length + 1
-  const now = {order: [state.get("table"), state.get("sort"), state.has("reverse")].join(), row: state.get("row")}
+  const now = {order: [state.get("sort"), state.has("reverse")].join(), row: state.get("row")}
   const chosen = rows.findIndex(row => row.id === now.row)
   if (now.order !== before.order || cursor >= rows.length) moveCursor(0)
   if (now.row !== before.row && chosen >= 0) moveCursor(chosen)

@@ -43,11 +43,12 @@ export function showTable(element, table) {
     element.replaceChildren(make("p", "note", "No record matches."))
     return {notes: [], axes: []}
   }
-  if (both.parentNode !== element) element.replaceChildren(both) // inserting it again would lose the focus and the scroll position
+  const isNew = both.parentNode !== element
+  if (isNew) element.replaceChildren(both) // inserting it again would lose the focus and the scroll position
   plot.hidden = !x || !y
   const sortedBy = columns.find(column => column.name === state.get("sort"))
   const rows = sortedRows(table.rows, sortedBy, state.has("reverse"))
-  showRows({columns, rows, sortedBy})
+  showRows({columns, rows, sortedBy, isNew})
   const notes = [counted(rows.length, "row")]
   if (plot.hidden) {
     if (plotKeys.some(key => state.has(key))) notes.push("a scatter plot needs numeric columns for both x and y")
