@@ -1,4 +1,4 @@
-"""A search with Optuna that logs as the manual advises, and a comparison of "logbraid table" with trials_dataframe()."""
+"""An Optuna search that logs as the manual advises, and a comparison of "logbraid table" with trials_dataframe()."""
 from __future__ import annotations
 
 import importlib
