@@ -24,7 +24,7 @@ func newManualShell(t *testing.T, answers map[string]string) *listing.Shell {
 }
 
 // varyingText adds short times, tokens, ports and large numbers.
-var varyingText = listing.Varying(`\d\d-\d\d \d\d:\d\dZ`, `\b[A-Z2-7]{10,}\b`, `:\d+/`, `\d{9,}`)
+var varyingText = listing.Varying(`(\d{4}-)?\d\d-\d\d \d\d:\d\dZ`, `\b[A-Z2-7]{10,}\b`, `:\d+/`, `\d{9,}`)
 
 func shellListings(t *testing.T, text string) []listing.Listing {
 	t.Helper()
