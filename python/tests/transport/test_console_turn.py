@@ -320,7 +320,7 @@ def test_thread_that_waits_for_one_pipe_does_not_delay_another() -> None:
         other.propagate = False
         other.addHandler(logging.StreamHandler(sys.stdout))
         threading.Thread(target=log, args="h").start()
-        input()
+        sys.stdin.readline()  # input would flush stderr, and so wait for the thread
         other.warning("printed")
     """) as program:
         program.await_write()
