@@ -76,7 +76,8 @@ if __name__ == "__main__":
 			log := j.log()
 			j.equal(log.messages(), len(log) == c.notices && len(log.notices()) == c.notices, true)
 			for _, r := range log {
-				j.equal(r.String(), r.has(`"of_logger":"orders"`) && r.has(`pass level=\"INFO\"`), true)
+				j.equal(r.String(), r.has(`"of_logger":"orders"`) && r.has("set no higher level"), true)
+				j.equal("advises a level", r.has(`pass level=\"INFO\"`), !strings.Contains(c.steps, `"INFO"`))
 			}
 		})
 	}
