@@ -19,6 +19,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -73,7 +74,10 @@ func writeKilledJob(t *testing.T, old tree, file string, env []string) (dir stri
 		buffer = strings.TrimSpace(shell(t, dir, `grep -rl 'behind the rows' logs/.logbraid || true`))
 		return buffer != ""
 	})
-	shell(t, dir, `kill -9 "$(cat pid)"`)
+	// Since 0.21.0 the buffer belongs to a relay, which outlives exec. The stop keeps exec from reacting to the relay's death.
+	owner, _, err := ring.Stat(filepath.Join(dir, buffer))
+	testutil.Must(t, err)
+	shell(t, dir, `pid=$(cat pid); kill -STOP "$pid" && kill -9 "$1" && { [ "$1" = "$pid" ] || kill -9 "$pid"; }`, strconv.Itoa(owner.PID))
 	lock := flock.New(filepath.Join(dir, buffer)) // free when the worker is gone
 	testutil.Must(t, errors.Join(lock.Lock(), lock.Close()))
 	return dir
