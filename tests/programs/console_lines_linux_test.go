@@ -29,7 +29,8 @@ func longLinesRole(*harness.Role) error {
 		pub.Logger("job").Warn("<" + strings.Repeat("g", longLine) + ">")
 		pub.Logger("job").Warn("<g>")
 	}
-	return pub.Close(context.Background())
+	_ = pub.Close(context.Background()) // it fails in an outage, and a print of the error would take no turn
+	return nil
 }
 
 // longLinesScript does so in each of three processes. Its arguments are the start method and those of setup_logging.

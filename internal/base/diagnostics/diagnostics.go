@@ -15,7 +15,7 @@ import (
 	"io"
 	"log/slog"
 
-	"github.com/logbraid/logbraid/internal/base/sigpipe"
+	"github.com/logbraid/logbraid/internal/base/turns"
 )
 
 // Logfmt returns the default logger of a Go program.
@@ -25,7 +25,7 @@ func Logfmt(w io.Writer, level slog.Level) *slog.Logger {
 
 // Verbatim is [Logfmt] without notes. It is for the log of a service, whose messages people query.
 func Verbatim(w io.Writer, level slog.Level) *slog.Logger {
-	return slog.New(slog.NewTextHandler(namingWriter{sigpipe.Suppress(w)}, &slog.HandlerOptions{Level: level, ReplaceAttr: inUTC}))
+	return slog.New(slog.NewTextHandler(namingWriter{turns.Writer(w)}, &slog.HandlerOptions{Level: level, ReplaceAttr: inUTC}))
 }
 
 // A namingWriter adds the name at the end of each line, where it parts no two keys that a script matches together. The key is not
@@ -39,7 +39,7 @@ func (w namingWriter) Write(line []byte) (int, error) {
 
 // Sentences returns the default logger of a command. Each line has its level, for an outer wrapper and for systemd's journal.
 func Sentences(w io.Writer, level slog.Level) *slog.Logger {
-	out := sigpipe.Suppress(w)
+	out := turns.Writer(w)
 	write := func(level slog.Level, text string) { fmt.Fprintf(out, "logbraid: %s: %s\n", levelWord(level), text) }
 	return slog.New(noteHandler{sentenceHandler{level: level, emit: write}, w})
 }
