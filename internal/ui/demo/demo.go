@@ -26,8 +26,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// DefaultSeed is a seed with which some trials fail, as they do in real life.
-const DefaultSeed = 3
+// With the defaults a few trials fail, as they do in real life, and each error occurs more than once.
+const (
+	DefaultSeed   = 12
+	DefaultTrials = 60
+)
 
 // A Job describes a parameter search.
 type Job struct {

@@ -2,6 +2,7 @@ package demo
 
 import (
 	"errors"
+	"log/slog"
 	"slices"
 	"testing"
 )
@@ -19,6 +20,20 @@ func TestTrialsAreRepeatable(t *testing.T) {
 	}
 	if other := makeMarkets(8); other[0].prices[9] == first[0].prices[9] {
 		t.Error("another seed gives the same prices")
+	}
+}
+
+func TestDefaultSearchRepeatsEachError(t *testing.T) {
+	failures := map[string]int{}
+	errStop := errors.New("the first result is enough")
+	for trial := 1; trial <= DefaultTrials; trial++ {
+		_ = runTrial(DefaultSeed, trial, slog.New(slog.DiscardHandler), func(r result) error {
+			failures[r.Error]++
+			return errStop
+		})
+	}
+	if failures[errNoCash.Error()] < 2 || failures[errNoConvergence.Error()] < 2 || failures[""] < DefaultTrials*4/5 {
+		t.Errorf("trials by error: got %v, want each error at least twice, and mostly none", failures)
 	}
 }
 
