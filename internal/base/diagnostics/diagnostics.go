@@ -15,6 +15,7 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/logbraid/logbraid/internal/base/diagnostics/logfmt"
 	"github.com/logbraid/logbraid/internal/base/turns"
 )
 
@@ -25,16 +26,7 @@ func Logfmt(w io.Writer, level slog.Level) *slog.Logger {
 
 // Verbatim is [Logfmt] without notes. It is for the log of a service, whose messages people query.
 func Verbatim(w io.Writer, level slog.Level) *slog.Logger {
-	return slog.New(slog.NewTextHandler(namingWriter{turns.Writer(w)}, &slog.HandlerOptions{Level: level, ReplaceAttr: inUTC}))
-}
-
-// A namingWriter adds the name at the end of each line, where it parts no two keys that a script matches together. The key is not
-// "logger", which a wrapper would store as the line's logger.
-type namingWriter struct{ out io.Writer }
-
-func (w namingWriter) Write(line []byte) (int, error) {
-	_, err := fmt.Fprintf(w.out, "%s from=logbraid\n", line[:len(line)-1])
-	return len(line), err
+	return logfmt.New(turns.Writer(w), level)
 }
 
 // Sentences returns the default logger of a command. Each line has its level, for an outer wrapper and for systemd's journal.
@@ -65,11 +57,4 @@ func Shows(log *slog.Logger, level slog.Level, w io.Writer) bool {
 		return Shows(slog.New(h.Unwrap()), level, w)
 	}
 	return false
-}
-
-func inUTC(_ []string, a slog.Attr) slog.Attr {
-	if a.Value.Kind() == slog.KindTime {
-		return slog.Time(a.Key, a.Value.Time().UTC())
-	}
-	return a
 }

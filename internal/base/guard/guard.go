@@ -12,7 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/diagnostics"
+	"github.com/logbraid/logbraid/internal/base/diagnostics/logfmt"
+	"github.com/logbraid/logbraid/internal/base/sigpipe"
 )
 
 // ErrPanic is the result of a call that panicked.
@@ -50,7 +51,7 @@ func HandlePanic(recovered any) error {
 	last, now := lastReportAt.Load(), time.Now()
 	due := last == nil || now.Sub(*last) >= reportEvery
 	if due && lastReportAt.CompareAndSwap(last, &now) {
-		diagnostics.Logfmt(os.Stderr, slog.LevelInfo).Error(
+		logfmt.New(sigpipe.Suppress(os.Stderr), slog.LevelInfo).Error(
 			"a bug in logbraid: a record could not be interpreted; it is stored, and the job continues",
 			"panic", fmt.Sprint(recovered), "stack", string(debug.Stack()))
 	}

@@ -1,4 +1,4 @@
-package turns_test
+package turns
 
 import (
 	"bytes"
@@ -12,19 +12,15 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/logbraid/logbraid/internal/base/turns"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-const (
-	holderVariable = "TEST_TURN_HOLDER"
-	patience       = 2 * time.Second // with a holder that leaves the console idle
-)
+const holderVariable = "TEST_TURN_HOLDER"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(holderVariable) != "" {
-		turns.Of(os.Stdout).Take()
+		Of(os.Stdout).Take()
 		_, _ = os.Stdout.Write(make([]byte, 1<<20)) // more than a pipe holds
 		return
 	}
@@ -43,7 +39,7 @@ func lockAsAnotherProcess(w *os.File, kind int16, start, length int64) error {
 	return unix.FcntlFlock(w.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: kind, Start: start, Len: length})
 }
 
-func timeOfTake(c *turns.Console) time.Duration {
+func timeOfTake(c *Console) time.Duration {
 	began := time.Now()
 	c.Take()
 	return time.Since(began)
@@ -52,7 +48,7 @@ func timeOfTake(c *turns.Console) time.Duration {
 func TestOnlyPipesAndSocketsNeedTurns(t *testing.T) {
 	file := testutil.Value(os.Create(filepath.Join(t.TempDir(), "out")))
 	defer file.Close()
-	if turns.Of(file) != nil || turns.Of(new(bytes.Buffer)) != nil || turns.Of((*os.File)(nil)) != nil {
+	if Of(file) != nil || Of(new(bytes.Buffer)) != nil || Of((*os.File)(nil)) != nil {
 		t.Error("got a Console for a file, a buffer or nil, want none")
 	}
 }
@@ -62,10 +58,10 @@ func TestTakeWaitsHoweverSlowTheReaderIs(t *testing.T) {
 	size := testutil.Value(unix.FcntlInt(w.Fd(), unix.F_SETPIPE_SZ, 1))
 	testutil.Value(w.Write(make([]byte, size)))
 	synctest.Test(t, func(t *testing.T) {
-		const wait = 3 * patience
+		const wait = 3 * patience * step
 		testutil.Must(t, lockAsAnotherProcess(w, unix.F_WRLCK, 0, time.Now().UnixNano()))
 		time.AfterFunc(wait, func() { _ = lockAsAnotherProcess(w, unix.F_UNLCK, 0, 0) })
-		c := turns.Of(w)
+		c := Of(w)
 		if got := timeOfTake(c); got < wait {
 			t.Errorf("took the turn after %v, want after %v", got, wait)
 		}
@@ -78,9 +74,9 @@ func TestIdleHolderIsPassedOnceAndTheOthersStillTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now().UnixNano()
 		testutil.Must(t, lockAsAnotherProcess(w, unix.F_WRLCK, 0, began))
-		c := turns.Of(w)
-		if got := timeOfTake(c); got < patience {
-			t.Errorf("passed the holder after %v, want after %v", got, patience)
+		c := Of(w)
+		if got := timeOfTake(c); got < patience*step {
+			t.Errorf("passed the holder after %v, want after %v", got, patience*step)
 		}
 		if lockAsAnotherProcess(w, unix.F_WRLCK, 0, time.Now().UnixNano()) == nil {
 			t.Error("another process got the turn too")
@@ -98,7 +94,7 @@ func TestProgramMayLockItsConsoleItself(t *testing.T) {
 	_, w := newPipe(t)
 	testutil.Must(t, lockAsAnotherProcess(w, unix.F_WRLCK, 0, 0))
 	synctest.Test(t, func(t *testing.T) {
-		c := turns.Of(w)
+		c := Of(w)
 		if got := timeOfTake(c); got != 0 {
 			t.Errorf("waited for %v, want no wait", got)
 		}
@@ -120,7 +116,7 @@ func TestHolderThatIsStoppedOrKilledInMidWriteIsPassed(t *testing.T) {
 			t.Fatal("the holder has no turn")
 		}
 		testutil.Must(t, holder.Process.Signal(signal))
-		c := turns.Of(w)
+		c := Of(w)
 		c.Take()
 		c.Release()
 	}
