@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -27,7 +28,7 @@ import (
 func TestAnswerIsPartialOnlyIfALossTouchesIt(t *testing.T) {
 	t.Parallel()
 	var whole, partial, wholeBesideLoss int
-	for seed := range uint64(30) {
+	for seed := range long.Sample[uint64](10, 30) {
 		synctest.Test(t, func(t *testing.T) {
 			m := newAnswerModel(t, seed)
 			for range 25 {

@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	sequences    = flag.Int("sequences", long.Or(60, 3000), "random sequences that TestRandomSequencesMatchModel goes through")
+	sequences    = flag.Int("sequences", long.Sample(20, long.Or(60, 3000)), "random sequences that TestRandomSequencesMatchModel goes through")
 	sequenceSeed = flag.Uint64("sequences.seed", long.Seed(), "seed of the first of them")
 )
 

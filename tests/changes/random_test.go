@@ -26,7 +26,7 @@ import (
 
 var (
 	seed   = flag.Uint64("seed", long.Seed(), "of the first log of TestRandomChanges; it decides what changes, and when who is killed")
-	rounds = flag.Int("rounds", long.Or(16, 5000), "how many times TestRandomChanges changes something")
+	rounds = flag.Int("rounds", long.Sample(8, long.Or(16, 5000)), "how many times TestRandomChanges changes something")
 	growth = flag.Int("growth", long.Or(0, 20), "in how many percent of TestRandomChanges' worker kills a buffer of several files is left")
 )
 

@@ -37,7 +37,7 @@ func TestKilledUnderLoad(t *testing.T) {
 				long.Full(t)
 			}
 			r := newKillRig(t, delivery, layout, s)
-			for n := range long.Or(2*len(r.victims), 50) {
+			for n := range long.Or(long.Sample(1, 2)*len(r.victims), 50) {
 				if grows && n%25 == 1 {
 					r.killGrownBuffer()
 				}

@@ -120,7 +120,7 @@ func (s sample) hasKeys() bool {
 // By default each program has one stdioKind. With CI=true it has all, and if the test is root's, also as another user.
 func TestRunIsTransparent(t *testing.T) {
 	t.Parallel()
-	wirings, thorough := []stdioKind{pipes, files, terminal}, long.Stride(2) == 1
+	wirings, thorough := []stdioKind{pipes, files, terminal}, long.Thorough()
 	users := map[string]*syscall.Credential{"self": nil}
 	program := harness.Program(t, "logbraid")
 	if thorough && os.Geteuid() == 0 {

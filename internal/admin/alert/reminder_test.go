@@ -133,7 +133,7 @@ func (e *modelError) check(t *testing.T, messages string) {
 }
 
 func TestRandomMutesResolvesAndKills(t *testing.T) {
-	for round := range uint64(long.Or(3, 100)) {
+	for round := range long.Sample(1, long.Or[uint64](3, 100)) {
 		t.Run(fmt.Sprintf("seed %d round %d", long.Seed(), round), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { playRandomWeek(t, rand.New(rand.NewPCG(long.Seed(), round))) })

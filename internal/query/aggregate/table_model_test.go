@@ -262,7 +262,7 @@ func objectsOf(t *testing.T, r *Result) (rows []map[string]any) {
 }
 
 func TestTableAgainstModel(t *testing.T) {
-	for round := range uint64(long.Or(12, 300)) {
+	for round := range long.Sample(4, long.Or[uint64](12, 300)) {
 		m := &modelLog{Rand: rand.New(rand.NewPCG(long.Seed(), round))}
 		masters := m.IntN(3)
 		jobs, records := masters+1+m.IntN(3), 150

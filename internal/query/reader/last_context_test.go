@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -133,7 +134,7 @@ func TestLastWithContextEqualsModel(t *testing.T) {
 		"dir", "file", "pipe", "served-dir", "served-file",
 		"dir dir dir", "file file", "served-dir served-dir", "dir file pipe served-dir",
 	} {
-		for seed := range uint64(6) {
+		for seed := range long.Sample[uint64](2, 6) {
 			t.Run(fmt.Sprint(sources, "/", seed), func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 3))
 				kinds := strings.Fields(sources)

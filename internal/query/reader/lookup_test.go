@@ -116,7 +116,7 @@ func lookUpInModel(all []studyRecord, r studyRecord) (row [3]string, conflict bo
 func TestLookupAgreesWithModel(t *testing.T) {
 	seed := long.Seed()
 	random := rand.New(rand.NewPCG(seed, 1))
-	for round := range 20 {
+	for round := range long.Sample(5, 20) {
 		l := newJobLog(t)
 		all := writeStudies(l, random, round%4 == 0)
 		log := open(t, l.dir())

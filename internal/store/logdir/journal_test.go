@@ -26,7 +26,7 @@ func TestDamagedJournalLosesNoRecord(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			journal := d.mount.disk.file(logDir + "/" + journalName).data
-			for at := 0; at < len(journal); at += long.Stride(7) {
+			for at := 0; at < len(journal); at += long.Sample(7, 1) {
 				e := *d
 				e.t, e.acked, e.sent = t, maps.Clone(d.acked), maps.Clone(d.sent)
 				disk := d.mount.disk.clone()

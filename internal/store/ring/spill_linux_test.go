@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -257,7 +258,7 @@ func TestUnwritableHeaderIsFlaggedStale(t *testing.T) {
 
 // The disk fills and empties at random, while the owner appends and delivers. It may be killed after any step.
 func TestMemorySpillLosesNoRecord(t *testing.T) {
-	for seed := range uint64(24) {
+	for seed := range long.Sample[uint64](6, 24) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g, random, unlimited := newSpillRig(t), rand.New(rand.NewPCG(seed, 6)), seed%3 > 0
 			g.setFreePages(random.IntN(8) - 2)

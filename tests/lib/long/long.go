@@ -52,12 +52,13 @@ func Deliveries() []string {
 	return []string{"direct"}
 }
 
-// Stride returns the step for a loop over all bytes or calls: n by default, and 1 when Costly tests run.
-func Stride(n int) int {
+// Sample returns the size of a sweep, such as its number of seeds: sample by default, and all when Costly tests run. The sample
+// must reach each kind of fault that the sweep checks for.
+func Sample[V any](sample, all V) V {
 	if Thorough() {
-		return 1
+		return all
 	}
-	return n
+	return sample
 }
 
 // Seed returns the default of a random test's seed flag: TEST_SEED, which .ci/full derives from the date, or else 1.
