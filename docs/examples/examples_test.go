@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -49,6 +50,7 @@ func source(t *testing.T, program string) string {
 }
 
 func TestReadmeExamplesRun(t *testing.T) {
+	long.Costly(t)
 	needs.Program(t, "go")
 	t.Parallel()
 	dir := t.TempDir()

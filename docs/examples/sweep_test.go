@@ -164,6 +164,7 @@ func killWorker(t *testing.T, sh *listing.Shell, script string) {
 
 // A warning would alert at each "docker stop".
 func TestStopOfTheTutorialsWorkerIsQuiet(t *testing.T) {
+	long.Costly(t)
 	needs.Program(t, "go")
 	t.Parallel()
 	worker := testutil.Build(t, filepath.Join(t.TempDir(), "worker"), "./sweep/worker")

@@ -34,6 +34,7 @@ type tableModel struct {
 }
 
 func TestRunTableAgainstModel(t *testing.T) {
+	long.Costly(t)
 	for seed := range long.Or[uint64](4, 200) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			m := &tableModel{tableRig: newTableRig(t, 4<<(seed%4)), random: rand.New(rand.NewPCG(seed, 0))}

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -92,6 +93,7 @@ func TestStreamPurgesOnlySyncedMessages(t *testing.T) {
 
 // After 32 MiB, the sync and the purge run without waiting for their intervals.
 func TestStreamIsPurgedEarlyUnderLoad(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := newStreamRig(t)
 	r.cfg.FSync = "24h"
@@ -357,6 +359,7 @@ func TestStreamRetainsBySizeAndAge(t *testing.T) {
 
 // The writer's queue is bounded in bytes, however much the stream holds.
 func TestStreamPrefetchIsBounded(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := newStreamRig(t)
 	fs := &faultFS{FS: filesystem.OS{}, skipSync: true}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -61,6 +62,7 @@ func runForker(ctx context.Context, m *Master) error {
 }
 
 func TestNestedMastersWarningIsPrintedOnce(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, c := range []struct {
 		ways, handlers string

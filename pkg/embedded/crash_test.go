@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -70,6 +71,7 @@ var masterPanics = map[string]func(ctx context.Context){
 }
 
 func TestMasterLogsItsPanicOnce(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name := range masterPanics {
 		t.Run(name, func(t *testing.T) {

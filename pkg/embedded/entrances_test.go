@@ -22,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -51,6 +52,7 @@ var entrances = map[string]entrance{
 }
 
 func TestEntrances(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, e := range entrances {
 		for column, check := range map[string]func(*testing.T, entrance, *exec.Cmd){

@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -187,6 +188,7 @@ func runForStderr(t *testing.T, cmd *exec.Cmd, wantCode int) string {
 }
 
 func TestHabits(t *testing.T) {
+	long.Costly(t)
 	eachHabitColumn(t, func(t *testing.T, c habitColumn) {
 		want := []string{`"level":"error"`, `"trial":17`, "***"}
 		if c.entry == "worker" { // a master's Config has no Fields

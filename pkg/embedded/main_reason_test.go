@@ -17,6 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -158,6 +159,7 @@ func runMainFailure(t *testing.T, entry, name string, env ...string) (log, outpu
 }
 
 func TestMainLogsTheReason(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, want := range mainFailures {
 		for _, entry := range []string{"master", "remote master", "worker"} {
@@ -181,6 +183,7 @@ func TestMainLogsTheReason(t *testing.T) {
 }
 
 func TestMainPrintsTheReasonOnce(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const (
 		layout      = "LOGBRAID_HANDLERS=default://?layout={level}+{msg}"

@@ -20,6 +20,7 @@ import (
 // Masters run short commands on reused relays. Each master kills some of its relays and commands, and then itself. A command
 // notes each line that it has printed in a file of its own, which is the oracle for the log.
 func TestRandomKillsWithReusedRelays(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	needsRelay(t)
 	dir, printed := t.TempDir(), t.TempDir()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -65,6 +66,7 @@ func descriptorsOf(pid int) (targets []string) {
 // The oracle is the same commands with a new relay for each. A worker's token is valid for its name only, so a record in the
 // log also shows that the relay has used the right one.
 func TestReusedRelayLogsAsANewOneDoes(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	commands := []struct {
 		script string

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -81,6 +82,7 @@ func TestNoRelay(t *testing.T) {
 }
 
 func TestBuildTagLeavesOutSkipinit(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	needs.Program(t, "go")
 	for tags, want := range map[string]bool{"": true, "logbraid_norelay": false} {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -100,6 +101,7 @@ var endings = map[string]struct {
 }
 
 func TestLastRecordReachesLogOrStderr(t *testing.T) {
+	long.Costly(t)
 	if name := os.Getenv(endingEnv); name != "" {
 		endings[name].run(context.Background())
 		os.Exit(1)

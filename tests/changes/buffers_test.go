@@ -9,11 +9,14 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // A cron job is killed on every start, while the server is unreachable. Each of its buffers takes only a few KiB of disk,
 // and is removed once delivered.
 func TestBuffersOfKilledRunsDoNotFillDisk(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
 	buffers := t.TempDir()

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -54,6 +55,7 @@ func TestOverlappingCollectorIsRefused(t *testing.T) {
 
 // When several collectors start at once, one wins and the others refuse to start.
 func TestOneOfRacingCollectorsWins(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
 	server.Pause() // until all of them are trying to connect
@@ -87,6 +89,7 @@ func TestOneOfRacingCollectorsWins(t *testing.T) {
 // apps refuses to start. Workers of an unclaimed app keep their records until a collector claims it. Finally one collector
 // takes all apps again. Neither log reports a loss, although each has only part of some runs.
 func TestCollectorsSplitApps(t *testing.T) {
+	long.Costly(t)
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		all := slices.Clip(r.args)

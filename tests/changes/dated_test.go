@@ -18,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -87,6 +88,7 @@ func exportedRows(t *testing.T) (handler string, rows *testutil.Buffer) {
 
 // The zones are 25 hours apart, so the newest files have the earlier date, and those between have none.
 func TestReadersOrderDatedFilesByNumber(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	l := &datedLog{T: t, dir: t.TempDir()}
 	export, exported := exportedRows(t)

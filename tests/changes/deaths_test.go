@@ -102,6 +102,7 @@ func deaths(t *testing.T, dir string, of map[int]logRecord) map[int]logRecord {
 
 // Master and workers are killed, and started again at once under the same names.
 func TestRestartLogsEachDeathOfKilledJob(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	first := job(t, dir, "while kill -0 $PPID 2>/dev/null; do sleep 0.1; done")

@@ -24,7 +24,10 @@ func (r *rig) switchTo(delivery string) {
 
 // The collector is killed, workers keep logging, and it restarts in the other delivery mode, in both directions. The records
 // in the stream and in the workers' buffers are all written. One worker runs throughout; others end and start.
-func TestCollectorSwitchesDeliveryMode(t *testing.T) { harness.EachDelivery(t, deliveryChanged) }
+func TestCollectorSwitchesDeliveryMode(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, deliveryChanged)
+}
 
 func deliveryChanged(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "")

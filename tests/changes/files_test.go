@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
@@ -88,6 +89,7 @@ func TestFilesOfOldWorkersExpire(t *testing.T) {
 }
 
 func TestRealLogrotate(t *testing.T) {
+	long.Costly(t)
 	logrotate := needs.Program(t, "logrotate")
 	t.Parallel()
 	for _, options := range []string{"nocreate", "compress\ndelaycompress\nnocreate", "compress\ncreate", "copytruncate"} {

@@ -26,7 +26,10 @@ func (r *rig) copy(from, to string) {
 }
 
 // An old backup of .logbraid is restored beside the current log. The log files take precedence.
-func TestLogFilesOverrideRestoredState(t *testing.T) { harness.EachDelivery(t, stateFromBackup) }
+func TestLogFilesOverrideRestoredState(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, stateFromBackup)
+}
 
 func stateFromBackup(t *testing.T, delivery string) {
 	for _, options := range []string{"", "?rotate=200KiB&compress=gzip"} {
@@ -67,7 +70,10 @@ func stateDeleted(t *testing.T, delivery string) {
 
 // The collector is killed while it writes, and then .logbraid is deleted. A text file may lack records of the last commit,
 // since its lines have no run and seq.
-func TestStateDeletedAfterKill(t *testing.T) { harness.EachDelivery(t, stateDeletedAfterKill) }
+func TestStateDeletedAfterKill(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, stateDeletedAfterKill)
+}
 
 func stateDeletedAfterKill(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "", "--stream-keep", "1h")

@@ -18,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -57,6 +58,7 @@ func otlpReceiver(t *testing.T) string {
 }
 
 func TestJobRunAsRootKeepsFileOwner(t *testing.T) {
+	long.Costly(t)
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
@@ -84,6 +86,7 @@ func TestJobRunAsRootKeepsFileOwner(t *testing.T) {
 }
 
 func TestEveryCommandReadsTheDirectorySettingAlike(t *testing.T) {
+	long.Costly(t)
 	s := newTerminal(t)
 	s.run(`embedded --dir a -- echo ERROR one`)
 	for _, command := range []string{"logs", "errors", "query count", "fields", "jobs", "verify"} {

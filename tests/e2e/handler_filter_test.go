@@ -37,6 +37,7 @@ func randomFilter(random *rand.Rand, depth int) string {
 }
 
 func TestFilteredFileEqualsFilteredLog(t *testing.T) {
+	long.Costly(t)
 	s := newTerminal(t)
 	for seed := range uint64(long.Or(1, 40)) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -73,6 +74,7 @@ func TestFilteredFileEqualsFilteredLog(t *testing.T) {
 }
 
 func TestFilteredFileIsNotTakenForTheWholeLog(t *testing.T) {
+	long.Costly(t)
 	s := newTerminal(t)
 	const job = `LOGBRAID_ALERT='cat >>alerts' logbraid run --handler 'json://logs/acme.jsonl?filter=tenant=acme' %s -- ` +
 		`printf '{"msg":"placed","tenant":"acme"}\n{"level":"error","msg":"declined","tenant":"zeta"}\n'`

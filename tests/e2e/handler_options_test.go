@@ -45,6 +45,7 @@ func (s *terminal) warnFromGo(handlers ...string) {
 }
 
 func TestHandlerOptionsWorkAtEveryEntryPoint(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const (
 		defaults = "default://?tz=Asia/Tokyo&layout={time}+{level:5}+{msg}+for={field.tenant}"

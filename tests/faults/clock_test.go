@@ -9,13 +9,17 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker's clock stalls and jumps by decades; its records stay in call order. The collector rotates hourly, and its clock
 // stalls, goes back, jumps ahead, and crosses the start of daylight saving time in its time zone. It must rotate once when
 // an hour begins that the file does not belong to, or the file starts more than an hour ahead, and at no other time.
-func TestClocksJump(t *testing.T) { harness.EachDelivery(t, clockJumps) }
+func TestClocksJump(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, clockJumps)
+}
 
 func clockJumps(t *testing.T, delivery string) {
 	const path = "/app.jsonl"

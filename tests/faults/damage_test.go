@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -120,6 +121,7 @@ func bufferFileDamaged(t *testing.T, delivery string) {
 // Bits flip in the stream's store while the server is down. Records that become unreadable before the collector has read
 // them are reported as lost.
 func TestStreamStoreDamaged(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	store := t.TempDir()
 	r := harness.ExternalWithServer(harness.StartServer(t, harness.ServerSpec{Store: store}), harness.CollectorSpec{Delivery: "stream"})

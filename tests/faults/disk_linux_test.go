@@ -211,6 +211,7 @@ func jobWith(t *testing.T, dir, handler string, command ...string) (output strin
 
 // The troubleshooting advice for a full disk, a restart with retention, must work.
 func TestRetentionOnFullDisk(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, name := range []string{"app.jsonl", "{worker}.jsonl"} {
 		disk := tmpfs(t, 24<<20)

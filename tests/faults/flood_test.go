@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -21,7 +22,10 @@ import (
 //
 // In direct delivery the collector serves the publishers round-robin. In stream delivery the server in effect does, since
 // each publisher has one batch in flight and the log follows the order of the stream.
-func TestFloodingPublisherDoesNotStarveOthers(t *testing.T) { harness.EachDeliverySerial(t, flood) } // not in parallel: other tests would compete for the CPUs
+func TestFloodingPublisherDoesNotStarveOthers(t *testing.T) {
+	long.Costly(t)
+	harness.EachDeliverySerial(t, flood) // not in parallel: other tests would compete for the CPUs
+}
 
 func flood(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})

@@ -13,18 +13,17 @@ import (
 // killed, hangs, or has its cable pulled. The workers keep logging, and each master's log has exactly its own workers'
 // records and reports no loss.
 func TestHubOutage(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	t.Run("killed", func(t *testing.T) {
 		t.Parallel()
 		checkHubOutage(t, nil, nil, func(hub *harness.Server) (back func()) { hub.Kill(); return hub.Restart })
 	})
 	t.Run("hangs", func(t *testing.T) {
-		long.Costly(t)
 		t.Parallel()
 		checkHubOutage(t, nil, nil, func(hub *harness.Server) (back func()) { hub.Pause(); return hub.Continue })
 	})
 	t.Run("cut off", func(t *testing.T) {
-		long.Costly(t)
 		t.Parallel()
 		h := newHosts(t, "m", "h")
 		cable := plug(h[0], h[1], 1)

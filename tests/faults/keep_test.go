@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -68,6 +69,7 @@ func TestKeepBoundsAllFilesTogether(t *testing.T) {
 }
 
 func TestAddingALimitKeepsTheLog(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const lines = 15_000 // more than 2 MB
 	for name, c := range map[string]struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -151,6 +152,7 @@ func TestAckLost(t *testing.T) {
 // A batch from an old connection arrives after it was resent on a new one. It is discarded and counted, even after the
 // stream's duplicate window has passed.
 func TestBatchArrivesAfterItsResend(t *testing.T) {
+	long.Costly(t)
 	forEachDedupCase(t, func(t *testing.T, r *harness.Rig, w *harness.Worker, how dedupCase, twice func() int) {
 		r.Proxy.Set(harness.Hold, harness.Pass)
 		w.Log(500)

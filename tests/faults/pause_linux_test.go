@@ -70,6 +70,7 @@ func pauseRounds(entry string) (rounds []pauseRound) {
 // A job that is stopped for longer than its timeouts ends as it does without the pause: with the same records, exit code,
 // endings and verdict. Only the workers of a master that is stopped alone may shed, or leave records for it to recover.
 func TestPausedJob(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, entry := range []string{goMaster, runCommand, pythonJob} {
 		t.Run(entry, func(t *testing.T) {

@@ -78,7 +78,10 @@ func powerCut(t *testing.T, delivery string) {
 
 // FSYNC=1s may lose acknowledged records. The log must report the exact number lost, and nothing may be duplicated, out of
 // order or torn. In stream delivery nothing is lost, since the stream keeps every record until the collector has fsynced it.
-func TestPowerCutLossIsReported(t *testing.T) { harness.EachDeliverySerial(t, powerCutLossIsReported) }
+func TestPowerCutLossIsReported(t *testing.T) {
+	long.Costly(t)
+	harness.EachDeliverySerial(t, powerCutLossIsReported)
+}
 
 func powerCutLossIsReported(t *testing.T, delivery string) {
 	disk := powerDisk(t)

@@ -12,12 +12,16 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Records are empty, over the size limit, or 64 MiB long, and batches would exceed the server's max_payload. An oversized
 // record is truncated and marked as such, and does not block later records.
-func TestRecordsOfAnySize(t *testing.T) { harness.EachDelivery(t, sizes) }
+func TestRecordsOfAnySize(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, sizes)
+}
 
 func sizes(t *testing.T, delivery string) {
 	for _, test := range []struct{ name, config string }{

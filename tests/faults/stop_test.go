@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -94,7 +95,10 @@ func bufferFull(t *testing.T, delivery string) {
 // The collector is stopped. In direct delivery the workers block, and memory stays bounded everywhere. In stream delivery
 // they are unaffected, since the stream acknowledges everything. The server then caches those messages for a while, so its
 // memory is not checked.
-func TestCollectorFrozen(t *testing.T) { harness.EachDelivery(t, collectorStopped) }
+func TestCollectorFrozen(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, collectorStopped)
+}
 
 func collectorStopped(t *testing.T, delivery string) {
 	waits := delivery == "direct" // the worker blocks once its buffer is full

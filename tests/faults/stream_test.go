@@ -33,6 +33,7 @@ func jetStream(r *harness.Rig) jetstream.JetStream {
 // The stream is full. The workers report that and keep their records. When the collector resumes reading, which frees space,
 // everything arrives, although it is more than the stream can hold at once.
 func TestStreamFull(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := harness.External(t, harness.CollectorSpec{Delivery: "stream", MaxBytes: 4 << 20})
 	w1 := r.Worker("w1", harness.WorkerSpec{Payload: 300}, "LOGBRAID_BUFFER=1MiB")

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The files of the other jobs are damaged in a way that only decompression detects.
 func TestJobQueryDecompressesOnlyThatJobsFiles(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	h := newHistory(t, 1)
 	for range 3 {

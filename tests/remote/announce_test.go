@@ -12,11 +12,13 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Output that is not a terminal is often kept: in a journal, in a CI log, or in the log of a wrapper.
 func TestOnlyATerminalGetsTheToken(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	logbraid := harness.Program(t, "logbraid")
 	for name, args := range map[string][]string{

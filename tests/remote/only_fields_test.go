@@ -10,10 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestQueryTransfersOnlyItsFields(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const records = 2000
 	dir := t.TempDir()

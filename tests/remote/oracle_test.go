@@ -20,6 +20,7 @@ import (
 )
 
 func TestURLsAnswerAsDirectories(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	c := newCluster(t)
 	t.Run("commands", c.testCommands)

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/remote"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -88,6 +89,7 @@ func TestMergingConsumerContinuesAfterABreakAndReportsAFailedPart(t *testing.T) 
 }
 
 func TestPythonReadsSeveralURLs(t *testing.T) {
+	long.Costly(t)
 	needs.Program(t, "python3")
 	t.Parallel()
 	const script = `

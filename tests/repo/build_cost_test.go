@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -59,6 +60,7 @@ func TestNoTestCompilesAPackageAgain(t *testing.T) {
 
 // Go compiles the methods of a generic type in each package that can reach the type, also through private fields.
 func TestUserOfMasterCompilesNoServerCode(t *testing.T) {
+	long.Costly(t)
 	archive := strings.TrimSpace(goCommand(t, "list", "-export", "-f", "{{.Export}}", "./docs/examples/master"))
 	symbols := goCommand(t, "tool", "nm", archive)
 	if !strings.Contains(symbols, " T main.run") {

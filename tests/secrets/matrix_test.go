@@ -28,6 +28,7 @@ func check(t *testing.T, host canary.Host, rule string, fields canary.Fields) {
 }
 
 func TestMasterHidesWhatSlogHides(t *testing.T) {
+	long.Costly(t)
 	for rule := range canary.Rules() {
 		check(t, canary.Master, rule, canary.BothFields)
 	}

@@ -6,5 +6,5 @@
 //
 // By default a few programs run. This runs enough of them to combine each choice with each other one, and TEST_SEED selects others:
 //
-//	TEST_LONG=1 go test ./tests/setups
+//	TEST_LONG=1 go test -tags integration ./tests/setups
 package setups

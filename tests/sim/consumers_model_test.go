@@ -27,11 +27,8 @@ import (
 // operator's purge while the reader was paused or away, or, for a live reader, a restart of both the server and the
 // collector.
 func TestConsumersAgainstModel(t *testing.T) {
-	n := 1
-	if long.Thorough() {
-		n = long.Or(6, 500)
-	}
-	for seed := range cmp.Or(*seeds, n) {
+	long.Costly(t)
+	for seed := range cmp.Or(*seeds, long.Or(6, 500)) {
 		seed := uint64(*firstSeed + seed)
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			simulateWithoutRetention(t, func(w *world) {

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -61,6 +62,7 @@ func (w *world) expectWarnings(diagnostics *testutil.Buffer, text string, want i
 }
 
 func TestLiveReaderHoldsStreamUntilItIsGone(t *testing.T) {
+	long.Costly(t)
 	simulateWithoutRetention(t, func(w *world) {
 		c, link := w.consumer(consumer.Config{Filter: onlyETL})
 		etl, web := w.namedWorker("etl", "a"), w.namedWorker("web", "a")

@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -69,6 +70,7 @@ var starters = map[string]starter{
 }
 
 func TestStartThatWaitsSaysWhy(t *testing.T) {
+	long.Costly(t)
 	for _, delivery := range []string{"direct", "stream"} {
 		for client, start := range starters {
 			for _, o := range obstacles {

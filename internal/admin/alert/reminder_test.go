@@ -28,6 +28,7 @@ func (l *fakeCollector) logIn(i int, level record.Level) {
 
 // Each error begins at another hour, so that their days would end at different times.
 func TestSteadyErrorsShareOneReminderADay(t *testing.T) {
+	long.Costly(t)
 	for _, errors := range []int{20, 60} {
 		t.Run(fmt.Sprint(errors), func(t *testing.T) {
 			t.Parallel()

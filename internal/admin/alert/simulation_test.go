@@ -55,6 +55,7 @@ func poisson(random *rand.Rand, mean float64) (n int) {
 
 // The records go straight to groupRecord, and the test takes the place of tick once a minute. The long run has 30 million.
 func TestWeekOfGroupsAlertsEachSurge(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	random := rand.New(rand.NewPCG(long.Seed(), 0))
 	all := make([]simulatedGroup, long.Or(20, 200))

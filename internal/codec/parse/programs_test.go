@@ -20,6 +20,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -121,6 +122,7 @@ if __name__ == "__main__":
 }
 
 func TestJavaOutputIsParsed(t *testing.T) {
+	long.Costly(t)
 	p := start(t, "java", "-Xshare:auto", "-Duser.language=en", "-Duser.country=US", "X.java")
 	p.file("X.java", `
 import java.util.logging.*;
@@ -223,6 +225,7 @@ func TestRedisOutputIsParsed(t *testing.T) {
 }
 
 func TestPostgresOutputIsParsed(t *testing.T) {
+	long.Costly(t)
 	p := start(t, "postgres", "--single", "-D", "data", "postgres")
 	initdb := start(t, "initdb", "-N", "-D", "data")
 	initdb.Dir = p.Dir

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -112,6 +113,7 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 }
 
 func TestSameArithmeticAsSQLite(t *testing.T) {
+	long.Costly(t)
 	if exec.Command("sqlite3", ":memory:", "SELECT log10(1)").Run() != nil {
 		t.Skip("needs sqlite3 with its math functions")
 	}

@@ -116,6 +116,7 @@ func sameAsLineByLine(t *testing.T, path string, text []byte, req Request) (note
 
 // The log is large enough for a parallel search, and its rare lines fall on the boundaries of blocks and tasks.
 func TestBlockScanEqualsLineByLine(t *testing.T) {
+	long.Costly(t)
 	for seed := range uint64(long.Or(1, 20)) {
 		r := rand.New(rand.NewPCG(seed, 44))
 		text, l := randomLog(r, 7*taskSize/2, 12), newLog(t)

@@ -64,6 +64,7 @@ func randomText(random *rand.Rand, example string) string {
 }
 
 func TestTailOfAnExternalFileEqualsTheEndOfAWholeRead(t *testing.T) {
+	long.Costly(t)
 	skippedCount := 0
 	for i, format := range parse.Formats {
 		random := rand.New(rand.NewPCG(long.Seed(), uint64(i)))

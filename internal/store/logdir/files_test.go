@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -269,6 +270,7 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 // The collector is killed at each call of a commit, also in the middle of a write, and the journal is deleted. The commit is
 // resent from the last seq in the rebuilt table. It may span several files of either log.
 func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
+	long.Costly(t)
 	threeLines := int64(len(line("a", 1) + line("a", 2) + line("a", 3)))
 	sizes := []int64{0, threeLines, 2 * threeLines}
 	for _, order := range [][]string{{"app.jsonl", "copy.jsonl"}, {"copy.jsonl", "app.jsonl"}} {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // An interference is what another program does to a log file. It leaves the old content under the name saved.
@@ -43,6 +45,7 @@ func (s *fixture) commitToThreeLogs(seq uint64) error {
 // Another program rotates two of three logs, each at any call of a commit. Every log must keep every record, once. The exception is
 // a copy of the first log: it keeps a commit that is undone and repeated because of the second.
 func TestExternalRotationAtEveryCall(t *testing.T) {
+	long.Costly(t)
 	for name, rotate := range map[string]interference{"copytruncate": copyAndTruncate, "nocreate": renameAway, "create": renameAndCreate} {
 		for _, suffix := range []string{".1", ".saved"} { // only the first is a name of logrotate's
 			for _, synced := range []bool{false, true} {

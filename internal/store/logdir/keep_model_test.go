@@ -23,6 +23,7 @@ import (
 
 // TestKeepHoldsUnderRandomUse runs random handlers at random rates, with restarts and kills.
 func TestKeepHoldsUnderRandomUse(t *testing.T) {
+	long.Costly(t)
 	seeds := uint64(6)
 	if long.Wanted() {
 		seeds = 60

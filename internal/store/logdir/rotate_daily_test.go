@@ -93,6 +93,7 @@ func nextMoment(random *rand.Rand, now time.Time) time.Time {
 // The directory equals the model after every step. Santiago skips a midnight, Havana also repeats one, and Lord Howe shifts by
 // half an hour.
 func TestThreeYearsOfDailyFiles(t *testing.T) {
+	long.Costly(t)
 	for i, c := range []struct {
 		name, zone   string
 		options      FileOptions

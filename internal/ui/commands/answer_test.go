@@ -13,11 +13,13 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The directory, its URL and its page report the same loss, until it is accepted.
 func TestPartialAnswerExitsWithThree(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const file = "app.jsonl.000002.zst"
 	for name, damage := range map[string]func(dir string) error{

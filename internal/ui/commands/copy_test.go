@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -33,6 +34,7 @@ func writeCopy(t *testing.T, own map[int]string) (path string) {
 }
 
 func TestCopyAnswersForThePartThatIsRead(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const noon = 12 * 3600
 	logs := map[string]string{

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -37,6 +38,7 @@ func checkScripts(t *testing.T, dir string, cases []shellCase) {
 }
 
 func TestTimeZoneAndColor(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	tradingJob(t, dir, 1, func() {})

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -69,6 +70,7 @@ func rowsIn(dir, file string, rows map[int]bool) map[int]bool {
 }
 
 func TestDrainKeepsABufferWithRecordsThatTheLogHasSkipped(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	var manyRows []int // more gaps than the journal lists one by one
 	for n := 5; n < copiedRows; n += 10 {
@@ -123,6 +125,7 @@ func TestDrainKeepsABufferWithRecordsThatTheLogHasSkipped(t *testing.T) {
 
 // A second drain of the same records is what follows a lost acknowledgement, or a killed drainer.
 func TestDrainDeletesABufferWhoseRecordsTheLogHas(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		copyAfter int

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -31,6 +32,7 @@ func jobWithErrors(t *testing.T, dir, options string, errs ...string) {
 }
 
 func TestErrorsCommandAcrossJobsAndDirectories(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithErrors(t, dir+"/logs", "", "timeout after 5 ms", "only once")

@@ -127,6 +127,7 @@ func TestSignalFailsOnlyAFiniteRead(t *testing.T) {
 }
 
 func TestSignalWhileReadingAPipe(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for command, fails := range map[string]bool{
 		"logs":             false,

@@ -22,6 +22,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsclient"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -298,6 +299,7 @@ func TestLogsAndErrorsCommandsReadLiveLog(t *testing.T) {
 
 // A reader gets each record once and in order while files are rotated and compressed, and the master is killed.
 func TestLogsFollowSurvivesMasterKills(t *testing.T) {
+	long.Costly(t)
 	dir := t.TempDir()
 	logs := filepath.Join(dir, "logs")
 	spec := harness.MasterSpec{Dir: logs, Handlers: []string{"json://" + logs + "/app.jsonl?rotate=256KiB&compress=zstd"}}

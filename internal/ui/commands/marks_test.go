@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -45,6 +46,7 @@ func groupsByText(t *testing.T, dir string, args ...string) map[string]groups.Gr
 }
 
 func TestErrorsShowsMarksLocallyAndByURL(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithErrors(t, dir+"/logs", "", "disk full", "no route", "bad price", "unmarked")
@@ -128,6 +130,7 @@ func TestMutesOfGroupsThatHaveChanged(t *testing.T) {
 
 // Each command is killed once another one has ended, so the kills fall at many points of their work.
 func TestKilledCommandsLoseNoOtherMute(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	var messages []string
@@ -159,6 +162,7 @@ func TestKilledCommandsLoseNoOtherMute(t *testing.T) {
 }
 
 func TestMarksOfAnotherUsersLog(t *testing.T) {
+	long.Costly(t)
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}

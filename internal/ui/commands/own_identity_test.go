@@ -9,11 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // All records have the same time, as is common with logrus, and a later error of another group must not be taken for the example.
 func TestOwnAppOrWorkerChangesNoCountOrContext(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, keys := range [][2]string{
 		{"service", "service"}, {"app", "app"}, {"service", "worker"}, {"worker", "service"}, {"seq", "seq"},

@@ -282,6 +282,7 @@ func TestAnalystReadmeExamples(t *testing.T) {
 
 // The examples can read during a job, after it, and from a checkpoint.
 func TestConsumerGuideExamples(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	page, source := repositoryFile(t, "docs/guides/consumers.md"), repositoryFile(t, "docs/examples/losses/main.go")
 	for part := range strings.SplitSeq(regexp.MustCompile("(?s)```go\n(.*?)\n```").FindStringSubmatch(page)[1], "\n\n") {

@@ -2,9 +2,14 @@
 
 package commands
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
+)
 
 func TestComputeFlagAndRelatedFlag(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	tradingJob(t, dir, 1, func() {})

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestTablesKeepMixedScriptsReadable(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	words := []string{"注文", "файл", "فایل", "λάθος", "오류", "फ़ाइल", "קובץ", "ไฟล์", "größe"}
 	separators := []string{"\u3000", "\u00a0", "\u200c", "\u202e", "\u2066", "\x1b", "\u009b", "\a"}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -35,6 +36,7 @@ func runScriptCases(t *testing.T, dir string, cases []scriptCase) {
 }
 
 func TestLookupFlag(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	tradingJob(t, dir, 1, func() {})
@@ -71,6 +73,7 @@ func TestLookupFlag(t *testing.T) {
 }
 
 func TestQueriesChain(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	tradingJob(t, dir, 1, func() {})

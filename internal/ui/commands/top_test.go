@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -46,6 +47,7 @@ func waitForRestoredTerminal(terminal *harness.Terminal) {
 
 // Top lists the worker, and Enter shows the worker's log.
 func TestTop(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := startLogForTop(t)
 	for name, c := range map[string]struct {

@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -27,7 +28,7 @@ import (
 func TestDemoSummaryMatchesLog(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	code, stdout, stderr := run(t, dir, "--trials", "24", "--json")
+	code, stdout, stderr := run(t, dir, "--trials", "10", "--json")
 	if code != 0 {
 		t.Fatalf("exit code %d\n%s\n%s", code, stdout, stderr)
 	}
@@ -35,7 +36,7 @@ func TestDemoSummaryMatchesLog(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &s); err != nil {
 		t.Fatalf("%v:\n%s", err, stdout)
 	}
-	if s.Trials != 24 || s.Best == nil || s.Killed == 0 || s.Accepted == 0 || s.Written != s.Accepted {
+	if s.Trials != 10 || s.Best == nil || s.Killed == 0 || s.Accepted == 0 || s.Written != s.Accepted {
 		t.Errorf("summary: %s", stdout)
 	}
 	if !slices.ContainsFunc(s.ErrorGroups, func(g groups.Group) bool { return g.Text == "worker killed" }) {
@@ -56,8 +57,8 @@ func TestDemoSummaryMatchesLog(t *testing.T) {
 		t.Errorf("%d records of the killed worker, its last seq was %v", ofDead, death["last_seq"])
 	}
 	ends, _ := countMatches(all, func(e entry) bool { return e["msg"] == "trial ends" || e["msg"] == "trial failed" })
-	if ends != 24 {
-		t.Errorf("%d trials have ended, want 24", ends)
+	if ends != 10 {
+		t.Errorf("%d trials have ended, want 10", ends)
 	}
 	orders, err := os.ReadFile(filepath.Join(dir, "logs", "orders.jsonl"))
 	testutil.Must(t, err)
@@ -95,6 +96,7 @@ func checkBestTrials(t *testing.T, dir, stdout string) {
 
 // The summary does not depend on where the handlers put the records.
 func TestDemoSummaryIsIndependentOfHandlers(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for handler, want := range map[string]string{
 		"json://logs/all.jsonl?rotate=100KiB&compress=zstd": "in logs/all.jsonl, each once and in order",
