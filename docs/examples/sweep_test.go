@@ -63,7 +63,7 @@ ls() { command ls "$@" | grep -v '\.00000[2-9]$'; }`
 
 // The tutorial's steps with a master run as listed. tests/compose has those with containers.
 func TestSweepTutorial(t *testing.T) {
-	long.Costly(t)
+	long.Full(t)
 	needs.Program(t, "go")
 	needs.Program(t, "ps")
 	t.Parallel()

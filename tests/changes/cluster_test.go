@@ -37,6 +37,7 @@ func cluster(t *testing.T) (nodes []*harness.Server, urls string) {
 // The stream is replicated on three servers. While workers log, its leader is killed, then two servers at once, and then
 // each is restarted in turn. Nothing is lost, and the log reports no loss.
 func TestClusterServerKillsLoseNoRecord(t *testing.T) {
+	long.Full(t)
 	long.Costly(t) // leader elections are slow
 	t.Parallel()
 	r := prepare(t, "stream", "app", "", "--stream-replicas", "3")

@@ -22,7 +22,7 @@ import (
 // A client abuses a worker's credentials to start 300,000 runs of one record each, none of which ever ends. The collector's
 // memory stays bounded, and the other worker's records all arrive.
 func TestOpenRunsUseBoundedMemory(t *testing.T) {
-	long.Costly(t)
+	long.Full(t)
 	needs.Linux(t, "/proc")
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := prepare(t, delivery, "app", "")

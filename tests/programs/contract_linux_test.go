@@ -83,14 +83,14 @@ var (
 
 var entries = []entry{
 	{launcher: "run", location: ownLog, covers: []string{"run"}, endings: runEndings, tier: long.Costly},
-	{launcher: "run", location: sharedLog, endings: runEndings, tier: long.Costly},
+	{launcher: "run", location: sharedLog, endings: runEndings, tier: long.Full},
 	{launcher: "run", location: remoteLog, endings: sentEndings, tier: long.Costly},
 	{launcher: "go", location: ownLog, covers: []string{"embedded.FromEnv", "embedded.FromEnvWith", "embedded.Start"},
 		endings: goMasterEndings, tier: long.Costly},
 	{launcher: "go", location: sharedLog, endings: goMasterEndings, tier: long.Full},
 	{launcher: "main", location: ownLog, covers: []string{"embedded.Main", "embedded.MainWith"}, endings: mainEndings, tier: long.Full},
 	{launcher: "main", location: sharedLog, endings: mainEndings, tier: long.Full},
-	{launcher: "main", location: remoteLog, endings: sentMainEndings, limits: map[string]limitation{masterEnding: sentJob}, tier: long.Costly},
+	{launcher: "main", location: remoteLog, endings: sentMainEndings, limits: map[string]limitation{masterEnding: sentJob}, tier: long.Full},
 	{launcher: "wrapped main", location: ownLog, endings: mainEndings, limits: map[string]limitation{masterEnding: wrappedJob}, tier: long.Full},
 	{launcher: "wrapped main", location: sharedLog, limits: map[string]limitation{masterEnding: wrappedJob}},
 	{launcher: "wrapped main", location: remoteLog, limits: map[string]limitation{masterEnding: sentJob}},

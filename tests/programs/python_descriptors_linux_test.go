@@ -11,7 +11,7 @@ import (
 
 // The relay has descriptors for each child's pipe, but not for each child's task file as well.
 func TestTaskFilesAreRefusedBeforePipes(t *testing.T) {
-	long.Costly(t)
+	long.Full(t)
 	j := newScript(t)
 	j.write("main.py", `
 import logbraid, logging, multiprocessing, os, resource

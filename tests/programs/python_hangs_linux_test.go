@@ -179,7 +179,10 @@ func TestHealthyProgramsGetNoHangWarning(t *testing.T) {
 				continue // the wrapper leaves a daemon's records to the next start
 			}
 			t.Run(log+"/"+name, func(t *testing.T) {
-				if log != "dir" || !slices.Contains(quick, name) {
+				switch isQuick := slices.Contains(quick, name); {
+				case log != "dir" && !isQuick:
+					long.Full(t)
+				case log != "dir" || !isQuick:
 					long.Costly(t)
 				}
 				j := newScript(t)

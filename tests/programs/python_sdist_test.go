@@ -34,7 +34,7 @@ func TestSourceDistribution(t *testing.T) {
 }
 
 func TestSourceDistributionWithoutGo(t *testing.T) {
-	long.Costly(t)
+	long.Full(t)
 	j := newJob(t, "PATH=/nonexistent")
 	python := j.newVenv()
 	said := j.pip(python, "install", "-v", j.pack("--sdist"))

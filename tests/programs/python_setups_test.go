@@ -28,7 +28,9 @@ func TestPythonSetupWorksInAnyOrder(t *testing.T) {
 	t.Parallel()
 	for seed := range long.Or(16, 200) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
-			if seed >= 2 {
+			if seed >= 6 {
+				long.Full(t)
+			} else if seed >= 2 {
 				long.Costly(t)
 			}
 			j := newScript(t)

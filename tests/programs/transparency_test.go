@@ -117,7 +117,8 @@ func (s sample) hasKeys() bool {
 	return slices.ContainsFunc(s.steps, func(s step) bool { return s.keys != "" })
 }
 
-// By default each program has one stdioKind. With CI=true it has all, and if the test is root's, also as another user.
+// By default each program has one stdioKind. With CI=true it has all. If the test is root's, those run as another user, and
+// with TEST_FULL also as root.
 func TestRunIsTransparent(t *testing.T) {
 	t.Parallel()
 	wirings, thorough := []stdioKind{pipes, files, terminal}, long.Thorough()
@@ -135,6 +136,9 @@ func TestRunIsTransparent(t *testing.T) {
 				t.Run(s.name+"/"+string(w)+"/"+name, func(t *testing.T) {
 					if s.costly {
 						long.Costly(t)
+					}
+					if user == nil && len(users) > 1 {
+						long.Full(t)
 					}
 					compare(sampleRunner{newJob(t), s, w, user}, program)
 				})

@@ -159,7 +159,7 @@ func (f *fleet) checkOverNATS(workers []*harness.Worker) {
 
 // One app goes from three collectors to four and back, while its workers log, and collectors and a server are killed.
 func TestScalingCollectorsUpAndDown(t *testing.T) {
-	long.Costly(t)
+	long.Full(t)
 	bothDeliveries(t, func(t *testing.T, delivery string) {
 		f := newFleet(t, delivery)
 		ledgers := t.TempDir()
