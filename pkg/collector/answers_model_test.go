@@ -28,7 +28,7 @@ import (
 func TestAnswerIsPartialOnlyIfALossTouchesIt(t *testing.T) {
 	t.Parallel()
 	var whole, partial, wholeBesideLoss int
-	for seed := range long.Sample[uint64](10, 30) {
+	for seed := range long.Sample[uint64](15, 30) {
 		synctest.Test(t, func(t *testing.T) {
 			m := newAnswerModel(t, seed)
 			for range 25 {
