@@ -6,10 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // TestModelExhaustive visits every state that is reachable within small limits, and runs each one to completion.
 func TestModelExhaustive(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for _, l := range []limits{
 		{batch: 2, window: 1, net: 2, faults: faults{crashes: 2}},

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/ending"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -72,6 +73,7 @@ func lockBuffer(t *testing.T, m *Master, run string) (held *ring.Ring) {
 }
 
 func TestProcessWithTwoRunsHasOneEnding(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const first, second = 0, 1
 	const failed = "error worker failed 17" // with the field of the open task

@@ -118,6 +118,7 @@ func TestReusedRelayLogsAsANewOneDoes(t *testing.T) {
 }
 
 func TestChangedMasterGetsANewRelay(t *testing.T) {
+	long.Costly(t)
 	m := startReusing(t, t.TempDir())
 	var limit syscall.Rlimit
 	testutil.Must(t, syscall.Getrlimit(syscall.RLIMIT_STACK, &limit))

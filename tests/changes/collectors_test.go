@@ -23,6 +23,7 @@ import (
 // subjects. It refuses to start and names the first, even after the first has restarted. Once the first has stopped for
 // good, the second starts.
 func TestOverlappingCollectorIsRefused(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := newRig(t, "direct", "app", "", "--prefix", "logs.first")
 	w := r.worker("w1", "LOGBRAID_PREFIX=logs.first")

@@ -118,6 +118,7 @@ func TestRestartLogsEachDeathOfKilledJob(t *testing.T) {
 
 // Workers fail after they have closed their publishers, whose buffers are gone by then.
 func TestWorkerFailsAfterClosingPublisher(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	if code := job(t, dir, "exit 3").Wait(); code != 3 {

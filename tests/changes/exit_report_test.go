@@ -8,12 +8,14 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker from an earlier start holds records that cannot be delivered yet. The master's final message, table and exit code
 // agree about them, and the next start delivers them.
 func TestMasterExitReportsUndeliveredBuffers(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	buffers := filepath.Join(dir, ".logbraid", "buffer")

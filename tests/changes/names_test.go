@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -106,6 +107,7 @@ func runSuccessor(t *testing.T, buffers, app, worker string, left int, env ...st
 // A replica is killed while NATS is down. Its successor has a different host name, and delivers its buffer. Neither a
 // damaged buffer nor one with a different prefix blocks that.
 func TestRenamedSuccessorDrainsBuffer(t *testing.T) {
+	long.Costly(t)
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		buffers := t.TempDir()
@@ -135,6 +137,7 @@ func TestRenamedSuccessorDrainsBuffer(t *testing.T) {
 // A worker's NATS user may publish only for the app "trials". Another app's buffer is kept, and the warning explains how to
 // deliver it.
 func TestUnauthorizedBufferIsKept(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{Config: `accounts { A { users: [
 		{user: collector, password: c},
@@ -179,6 +182,7 @@ func jobMaster(t *testing.T, dir string, flags ...string) (p *harness.Process, e
 
 // An embedded master's prefix and app change, while one of its workers is dead with buffered records and another is running.
 func TestMasterChangesPrefixAndApp(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
 	first, env := jobMaster(t, dir, "--prefix", "first", "--app", "first")
@@ -199,6 +203,7 @@ func TestMasterChangesPrefixAndApp(t *testing.T) {
 // The prefix changes from "logs.first" to "logs" while the stream holds records, and in one case the delivery mode changes
 // too. A worker that still uses the old prefix is collected. A collector for another log cannot take over this stream.
 func TestSubjectPrefixChangesWithBacklog(t *testing.T) {
+	long.Costly(t)
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, "stream", "app", "", "--prefix", "logs.first")
 		w1, w2 := r.worker("w1", "LOGBRAID_PREFIX=logs.first"), r.worker("w2", "LOGBRAID_PREFIX=logs.first")

@@ -80,6 +80,7 @@ func (r *rig) awaitPurgeCheck() {
 
 // A new log directory starts with the messages that the stream still holds, and reports no loss.
 func TestFreshLogReadsExistingStream(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := newRig(t, "stream", "app", "", "--fsync", "always")
 	w := r.worker("w1")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -48,6 +49,7 @@ func (i *impostor) serve(l net.Listener) {
 // The master is killed while its worker keeps running, and another user's program takes the port. The worker sends it
 // nothing, neither its token nor its records. They go to the next master, which listens elsewhere.
 func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
 	master, env := jobMaster(t, dir)

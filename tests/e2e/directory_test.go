@@ -110,6 +110,7 @@ func TestPrintingAnotherLogAddsNoJob(t *testing.T) {
 }
 
 func TestDeletedFilesWarnOnlyIfNotExported(t *testing.T) {
+	long.Costly(t)
 	s := newTerminal(t)
 	const missed = "deleted before another system had them"
 	job := `embedded --handler ` + otlpReceiver(t) + ` -- seq 100 2>&1 || true; cat logs/app.jsonl`

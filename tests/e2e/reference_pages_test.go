@@ -33,6 +33,7 @@ func startScript(t *testing.T, dir, script string, env ...string) *harness.Proce
 
 // Each console listing runs in an empty directory, and prints what the page shows.
 func TestReferenceManualExamples(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	varying := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z|\b[A-Z2-7]{10}\b|pid=\d+| +`)
 	for _, name := range []string{"formats.md", "handlers.md", "metrics.md", "settings.md"} {

@@ -39,7 +39,10 @@ func flipBitInPlace(t *testing.T, path string, offset int64) {
 
 // A restarted collector detects damaged files, reports them, and resumes where it stopped. Only the damaged data is missing,
 // and the log is complete once the damage is undone.
-func TestFilesDamagedUnderLoad(t *testing.T) { harness.EachDelivery(t, filesDamaged) }
+func TestFilesDamagedUnderLoad(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, filesDamaged)
+}
 
 func filesDamaged(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})

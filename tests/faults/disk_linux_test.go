@@ -229,6 +229,7 @@ func TestRetentionOnFullDisk(t *testing.T) {
 
 // Nothing can be compressed there, so the plain files must count.
 func TestKeepOnFullDisk(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	disk := tmpfs(t, 24<<20)
 	dir := filepath.Join(disk.Dir, "logs")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 // programs are this package's additional roles.
@@ -99,7 +100,10 @@ func program(r *harness.Rig, name string, spec programSpec, before func(), more 
 
 // A program ends by a panic, os.Exit or runtime.Goexit right after its last log call. The master is paused until then, so
 // nothing has been delivered. Every record must still arrive, and a panic becomes a record with its text.
-func TestAbruptExitLosesNoRecord(t *testing.T) { harness.EachDelivery(t, endings) }
+func TestAbruptExitLosesNoRecord(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, endings)
+}
 
 func endings(t *testing.T, delivery string) {
 	for _, test := range []struct {

@@ -60,7 +60,10 @@ func withMovedFiles(r *harness.Rig, rounds int) []checker.Destination {
 func movedPath(path string, round int) string { return path + ".away-" + string(rune('a'+round)) }
 
 // The files are renamed while the collector has them open, as by logrotate. It creates new ones within a second.
-func TestLogFilesRenamed(t *testing.T) { harness.EachDelivery(t, filesRenamed) }
+func TestLogFilesRenamed(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, filesRenamed)
+}
 
 func filesRenamed(t *testing.T, delivery string) {
 	r := interfereWithFiles(t, delivery, 3, func(r *harness.Rig, round int) {

@@ -130,6 +130,7 @@ func TestRecordsOfRefusedJoinAreDeliveredLater(t *testing.T) {
 // A launcher passes the master's environment to another machine, as srun does. In one case both machines see the log
 // directory. In the other the remote machine lacks it and has an exported token.
 func TestJoinWithInheritedEnvironment(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	h := newHosts(t, "m", "a")
 	plug(h[1], h[0], 1)

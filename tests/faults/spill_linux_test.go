@@ -52,6 +52,7 @@ func (r spillRig) drain() *harness.Worker {
 
 // A kill loses the records that are only in memory, and the log has their exact number.
 func TestKilledWhileBufferIsInMemory(t *testing.T) {
+	long.Costly(t)
 	for _, buffer := range []string{"unlimited", "16MiB"} {
 		t.Run(buffer, func(t *testing.T) {
 			r := newSpillRig(t)

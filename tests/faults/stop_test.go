@@ -142,7 +142,10 @@ func collectorStopped(t *testing.T, delivery string) {
 
 // A worker is stopped for longer than the server's ping timeout. When it resumes, its connection is gone, and it resends its
 // unacknowledged records.
-func TestWorkerFrozen(t *testing.T) { harness.EachDelivery(t, workerStopped) }
+func TestWorkerFrozen(t *testing.T) {
+	long.Costly(t)
+	harness.EachDelivery(t, workerStopped)
+}
 
 func workerStopped(t *testing.T, delivery string) {
 	server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: "ping_interval: \"500ms\"\nping_max: 1\n"})

@@ -168,6 +168,7 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 // The embedded server's store, or just the stream's directory in it, is deleted while the server runs. The master notices
 // and restarts the server with a new one. Stored but unread records are reported as lost, and the rest are resent.
 func TestStreamStoreDeleted(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
 	w1, w2 := r.Worker("w1", harness.SteadyLoad), r.Worker("w2", harness.SteadyLoad)

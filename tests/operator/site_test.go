@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package operator changes a NATS server under a worker, a collector, its OTLP input and consumers, and undoes the change. All
 // must go on without a restart. A single server runs in virtual time. What needs sockets runs in real time.
 //

@@ -103,6 +103,7 @@ func TestEphemeralConsumerHoldsStreamForAMinute(t *testing.T) {
 }
 
 func TestFullStreamOverrunsOnlyReadersThatAreBehind(t *testing.T) {
+	long.Costly(t)
 	simulateWithoutRetention(t, func(w *world) {
 		quiet, _ := w.consumer(consumer.Config{Filter: onlyETL})
 		paused, _ := w.consumer(consumer.Config{Filter: record.Filter{Apps: []string{"web"}}})
@@ -120,6 +121,7 @@ func TestFullStreamOverrunsOnlyReadersThatAreBehind(t *testing.T) {
 }
 
 func TestPausedReaderDoesNotFillSmallStream(t *testing.T) {
+	long.Costly(t)
 	simulateWithoutRetention(t, func(w *world) {
 		w.consumer(consumer.Config{})
 		k, stream := w.newWorker(), w.stream()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -150,6 +151,7 @@ func TestPlainQueueGroupMissesWhatADeadMemberGets(t *testing.T) {
 }
 
 func TestPlainConsumerAfterAPause(t *testing.T) {
+	long.Costly(t)
 	durable := jetstream.ConsumerConfig{Durable: "report"}
 	named := jetstream.ConsumerConfig{Name: "report", InactiveThreshold: time.Hour}
 	withoutAcks := jetstream.ConsumerConfig{Durable: "report", AckPolicy: jetstream.AckNonePolicy}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -98,6 +99,7 @@ func TestKilledDurableReaderRepeatsAboutASecond(t *testing.T) {
 }
 
 func TestSlowMembersShareBacklogWithoutRedelivery(t *testing.T) {
+	long.Costly(t)
 	const backlog, members = 60, 3
 	simulateBacklog(t, backlog, func(w *world) {
 		for _, perRecord := range []time.Duration{200 * time.Millisecond, 7 * time.Second} {

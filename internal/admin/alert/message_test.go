@@ -12,9 +12,11 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/machine"
 	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
 func TestAlertHasErrorText(t *testing.T) {
+	long.Costly(t)
 	const reason = "No space left on устройство"
 	random := rand.New(rand.NewPCG(1, 2))
 	words := []string{"orders ", "注文\u3000処理", "файл ", "نمی\u200cشود", "\x1b[2J", "\u202e", `"`}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -142,6 +143,7 @@ func TestRowsAreEmittedBeforeTheEnd(t *testing.T) {
 }
 
 func TestRowBeyondTheLimitIsRefused(t *testing.T) {
+	long.Costly(t)
 	megabyte := bytes.Repeat([]byte("x"), 1<<20)
 	for size, wantErr := range map[int]error{2 << 20: nil, maxFileObjectBytes: ErrRowTooLarge} {
 		count := 0

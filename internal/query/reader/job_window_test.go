@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -24,6 +25,7 @@ func redate(line string, minute int) string {
 
 // Jobs overlap, die, end twice and log after their end, and the clock jumps.
 func TestJobWindowAgreesWithFullList(t *testing.T) {
+	long.Costly(t)
 	const steps = 60
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))

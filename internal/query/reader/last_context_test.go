@@ -199,6 +199,7 @@ func TestFollowAfterLastKeepsContextBySource(t *testing.T) {
 
 // The match begins its file, and is further from the end than the search for context reaches.
 func TestLastFindsContextOfDistantMatch(t *testing.T) {
+	long.Costly(t)
 	m := numberedLog{errors: []int{3}}
 	path := filepath.Join(t.TempDir(), "app.jsonl")
 	testutil.WriteFile(t, path+".000001", m.text("dir", 1, 2))

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/source"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -52,6 +53,7 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 }
 
 func TestPagedResultsEqualFullRead(t *testing.T) {
+	long.Costly(t)
 	r, l := rand.New(rand.NewPCG(5, 7)), newLog(t)
 	for generation := range 3 {
 		testutil.AppendFile(l.t, l.path, string(randomLog(r, 150_000, 4)))

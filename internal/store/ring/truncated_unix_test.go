@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -168,6 +169,7 @@ func TestAccessIsRetriedAfterConcurrentSpill(t *testing.T) {
 
 // Each record is sent unaltered and in order, or counted as lost. Only one that was held at a truncation may be lost.
 func TestRandomTruncationsLoseOnlyHeldRecords(t *testing.T) {
+	long.Costly(t)
 	type heldLine struct {
 		text      []byte
 		truncated bool

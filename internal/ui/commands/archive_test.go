@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestArchivedFilesCompleteTheLog(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithHandler(t, dir, "app.jsonl?rotate=64KiB", func(p *publisher.Publisher) {

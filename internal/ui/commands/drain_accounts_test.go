@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -58,6 +59,7 @@ func (a twoAccounts) collect(user string, flags ...string) (count func(msg strin
 }
 
 func TestWorkerKeepsBufferOfAnotherAccount(t *testing.T) {
+	long.Costly(t)
 	a := startTwoAccounts(t)
 	dir := a.leave("prod", "customer")
 	inTest := a.collect("test")

@@ -61,6 +61,7 @@ func startExecJob(t *testing.T, script string, env ...string) execJob {
 }
 
 func TestKillOfExecsGroupEndsTheCommandsGroup(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		env        []string
@@ -137,6 +138,7 @@ func startExecInOutage(t *testing.T, script string, env ...string) *harness.Proc
 }
 
 func TestStoppedExecPrintsWhatItCannotKeep(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const inMemory = "LOGBRAID_BUFFER_DIR=none"
 	const script = "echo order 17 shipped; "

@@ -10,11 +10,13 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Workers change their level, log the change, and revert it when it expires, even if the master has died by then.
 func TestLevelCommandChangesAndRevertsLevels(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir})

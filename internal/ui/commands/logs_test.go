@@ -364,6 +364,7 @@ func TestTailOfALargeExternalLogOmitsOnlySeq(t *testing.T) {
 
 // The reading commands take the files of other programs, and pipes.
 func TestReadCommandsAcceptExternalLogs(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	const text = `2026/12/22 22:34:05 [error] 7#7: disk full

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestLookupKeepsOnlyTheKeysThatAreAskedFor(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	var log strings.Builder

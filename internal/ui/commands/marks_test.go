@@ -107,6 +107,7 @@ func TestMuteAndResolveRefuseBadInput(t *testing.T) {
 }
 
 func TestMutesOfGroupsThatHaveChanged(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	var logins []string

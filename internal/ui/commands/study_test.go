@@ -147,6 +147,7 @@ time=2026-03-10T14:20:00Z level=error msg="order 18 has no address"
 }
 
 func TestQueryNotesWhatRetentionHasDeleted(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	logs := dir + "/logs"

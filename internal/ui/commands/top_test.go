@@ -88,6 +88,7 @@ func TestTop(t *testing.T) {
 
 // A terminal that is not in UTF-8 sends the single byte 0xFC for "ü".
 func TestTopIgnoresInvalidByteAndReadsValidOnes(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	dir := startLogForTop(t)
 	for _, locale := range []string{"C", "C.UTF-8", "C.utf8", "de_DE.ISO-8859-1"} {

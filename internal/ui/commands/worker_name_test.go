@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestShownWorkerNameSelectsItsRecords(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	var text strings.Builder
 	for i, id := range [][2]string{{"shop", "w1"}, {"mail", "w1"}, {"shop", "w2"}, {"cron", "pool/7"}} {

@@ -157,6 +157,7 @@ func TestSecondMasterIsRefused(t *testing.T) {
 }
 
 func TestInterruptedDemoPrintsSummary(t *testing.T) {
+	long.Costly(t)
 	dir := t.TempDir()
 	p := startProgram(t, dir, "--trials", "1000000", "--handler", "json://logs/app.jsonl", "--handler", "console://stderr")
 	untilStderr(t, p, "trial ends")

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
 func TestUnusedServerGetsOneNotice(t *testing.T) {
+	long.Costly(t)
 	t.Parallel()
 	const notice = "embedded: LOGBRAID_NATS_URL is not used: the log is written to logs\n"
 	url := natsserver.Start(t, nil).ClientURL()

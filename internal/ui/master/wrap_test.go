@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
@@ -239,6 +240,7 @@ func TestProgressOnTerminal(t *testing.T) {
 }
 
 func TestReportWarnsOfIncompleteErrorList(t *testing.T) {
+	long.Costly(t)
 	for handler, want := range map[string]string{
 		"json://logs/app.jsonl":               "no route",
 		"json://logs/app.jsonl?level=warn":    "no route",
