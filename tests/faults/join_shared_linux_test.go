@@ -15,7 +15,6 @@ import (
 // Two jobs share a directory, and the first ends while the second's task runs. A task with a name of its own uses a join token,
 // as one on another machine does.
 func TestSecondJobKeepsItsJoinedWorkers(t *testing.T) {
-	long.Costly(t)
 	t.Parallel()
 	const export = `export LOGBRAID_JOIN=$("$0" join-token); `
 	for _, tt := range []struct {

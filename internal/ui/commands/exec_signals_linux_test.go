@@ -138,7 +138,6 @@ func startExecInOutage(t *testing.T, script string, env ...string) *harness.Proc
 }
 
 func TestStoppedExecPrintsWhatItCannotKeep(t *testing.T) {
-	long.Costly(t)
 	t.Parallel()
 	const inMemory = "LOGBRAID_BUFFER_DIR=none"
 	const script = "echo order 17 shipped; "
