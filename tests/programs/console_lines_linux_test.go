@@ -61,6 +61,7 @@ func TestConsoleLinesOfSeveralProcessesStayWhole(t *testing.T) {
 		{"pool under a wrapper", `logbraid run -q -- "$PYTHON" main.py fork ''`, 60},
 		{"pools under two relays", `logbraid run -q -n 2 -- "$PYTHON" main.py fork ''`, 120},
 		{"Go workers in an outage beside a pool", `env $OUTAGE "$@" <&3 & env $OUTAGE "$@" <&3 & "$PYTHON" main.py fork ''; wait`, 100},
+		{"wrappers' reports beside a pool", `"$PYTHON" main.py fork '' & for n in 1 2 3 4 5 6 7 8; do env $OUTAGE logbraid run -- echo $n; done >/dev/null; wait`, 60},
 		{"master beside a pool", `logbraid run -q --handler console://stderr -- "$@" <&3 & "$PYTHON" main.py fork ''; wait`, 80},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/private"
+	"github.com/logbraid/logbraid/internal/base/turns"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -80,7 +81,7 @@ func (p ExitPolicy) HandleOpenError(command process.Command, copies int, cause e
 	if !p.BestEffort {
 		return cause
 	}
-	fmt.Fprintln(stderr, "logbraid: running the command without a log:", strings.Join(strings.Fields(cause.Error()), " "))
+	fmt.Fprintln(turns.Writer(stderr), "logbraid: running the command without a log:", strings.Join(strings.Fields(cause.Error()), " "))
 	code, err := process.RunUnlogged(command, unloggedWorkersFromEnv(command, copies))
 	switch {
 	case err != nil:

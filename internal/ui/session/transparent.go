@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/shell"
+	"github.com/logbraid/logbraid/internal/base/turns"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -131,13 +132,13 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 	v := verdict.Of(findings...)
 	code := process.ExitCode(end.State)
 	if sent := verdict.SubSat(out.Logged, out.Dropped+out.Buffered); !policy.Quiet && (sent > 0 || v.Complete()) {
-		fmt.Fprintln(stderr, "logbraid:", formatRecordCount(sent), "sent")
+		fmt.Fprintln(turns.Writer(stderr), "logbraid:", formatRecordCount(sent), "sent")
 	}
 	if !v.Complete() {
-		fmt.Fprintln(stderr, "logbraid:", v.String()+relay.AdviceOnKept(kept, end.BufferDir))
+		fmt.Fprintln(turns.Writer(stderr), "logbraid:", v.String()+relay.AdviceOnKept(kept, end.BufferDir))
 	}
 	if out.TeeError != "" {
-		fmt.Fprintln(stderr, "logbraid:", out.TeeError)
+		fmt.Fprintln(turns.Writer(stderr), "logbraid:", out.TeeError)
 		code = cmp.Or(code, cli.ExitFailure)
 	}
 	if policy.Strict {
