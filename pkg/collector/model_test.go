@@ -16,7 +16,7 @@ import (
 // at any point. The publisher and the network are simulated. The decisions are made by the real code: wire.Batch's header,
 // its parser, and decide.
 //
-//	go test ./pkg/collector -run TestModel
+//	CI=true go test ./pkg/collector -run TestModel
 //	go test ./pkg/collector -run ModelRandom -model.sequences 1000000
 var (
 	modelSequences = flag.Int("model.sequences", long.Or(20_000, 1_000_000), "random sequences that TestModelRandom goes through")

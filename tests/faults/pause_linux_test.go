@@ -45,7 +45,7 @@ func (r pauseRound) String() string {
 	return fmt.Sprintf("%s in %s held %v", r.target, r.phase, r.held)
 }
 
-// pauseSample is what runs without TEST_FULL.
+// pauseSample is what runs with CI=true alone.
 var pauseSample = []pauseRound{
 	{goMaster, wholeJob, inWorkerClose, true},
 	{goMaster, onlyMaster, inMasterClose, false},
