@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -40,20 +39,16 @@ func TestSidecarDrainsKilledWorker(t *testing.T) {
 	harness.Until(t, "the worker to go on", func() bool { return results() > before+50 })
 	c.docker("kill", c.name+"-worker")
 	c.docker("unpause", c.name+"-nats")
-	c.stop(c.name+"-drain", *worker.spec.TerminationGracePeriodSeconds, "0")
+	c.stop(c.name+"-drain", *worker.spec.TerminationGracePeriodSeconds)
 	if left, _ := filepath.Glob(worker.volume("buffer") + "/*.ring"); len(left) > 0 {
 		t.Errorf("left in the buffer: %v", left)
 	}
 	c.probe(collector.spec.Containers[0])
-	// The wrapper was killed too, so only what the worker printed is in doubt.
-	harness.Until(t, "the drained records, and the wrapper's death", func() bool {
-		return written() >= results() && count(t, collector.volume("log")+"/app.jsonl", "output may be missing") == 1
+	harness.Until(t, "the drained records, and the worker's death", func() bool {
+		return written() >= results() && count(t, collector.volume("log")+"/app.jsonl", `"msg":"worker died`) > 0
 	})
-	accepted := c.docker("exec", c.name+"-collector", bin+"logbraid", "verify", "--accept", "killed", "/var/log/logbraid")
-	if !regexp.MustCompile(`(?m)\(killed\): 1 relay killed[^;]*$`).MatchString(accepted) {
-		t.Errorf("got\n%swant the killed relay as the only finding", accepted)
-	}
-	c.stop(c.name+"-collector", *collector.spec.TerminationGracePeriodSeconds, "3") // its own verdict ignores acceptances
+	// The worker printed nothing, so the kill of its wrapper leaves the verdict complete, and the exit code 0.
+	c.stop(c.name+"-collector", *collector.spec.TerminationGracePeriodSeconds)
 	// The worker writes a result when its log call has returned.
 	if got, want := written(), results(); got != want && got != want+1 {
 		t.Errorf("%d records in the log, the worker had logged %d", got, want)
@@ -146,11 +141,11 @@ func (c *cluster) probe(container corev1.Container) {
 }
 
 // stop stops a container, and expects it to exit in time and without an error.
-func (c *cluster) stop(name string, seconds int64, wantCode string) {
+func (c *cluster) stop(name string, seconds int64) {
 	c.t.Helper()
 	c.docker("stop", "--time", fmt.Sprint(seconds), name)
-	if code := strings.TrimSpace(c.docker("inspect", "--format", "{{.State.ExitCode}}", name)); code != wantCode {
-		c.t.Errorf("%s ended with %s, want %s:\n%s", name, code, wantCode, c.docker("logs", "--tail", "20", name))
+	if code := strings.TrimSpace(c.docker("inspect", "--format", "{{.State.ExitCode}}", name)); code != "0" {
+		c.t.Errorf("%s ended with %s:\n%s", name, code, c.docker("logs", "--tail", "20", name))
 	}
 }
 
