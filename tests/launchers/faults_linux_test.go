@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -27,7 +28,8 @@ func (c *cluster) checkBlamed(entries ...entry) {
 	}
 	got := map[blame]bool{}
 	for _, r := range readLines[record](c.t, c.home("logs/app.jsonl")) {
-		if r.Trial != 0 && r.Logger != "task" {
+		isPanic := r.Logger == "stderr" && slices.ContainsFunc(entries, func(e entry) bool { return e.Trial == r.Trial })
+		if r.Trial != 0 && r.Logger != "task" && !isPanic { // a panic has no host; the record of the death that follows has it
 			got[blame{r.Trial, r.Host}] = true
 		}
 	}
@@ -37,11 +39,12 @@ func (c *cluster) checkBlamed(entries ...entry) {
 }
 
 // checkNamed is checkBlamed for one entry, whose trial and host "logbraid errors" must show too.
-func (c *cluster) checkNamed(e entry) {
+// That exits with 3 if records may be missing.
+func (c *cluster) checkNamed(e entry, exitCode int) {
 	c.t.Helper()
 	c.checkBlamed(e)
 	want := regexp.MustCompile(fmt.Sprintf(`trial=%d\b.* on %s\b`, e.Trial, e.Host))
-	out := c.node1.run("logbraid errors")
+	out := c.node1.run(fmt.Sprintf("code=0; logbraid errors || code=$?; [ $code = %d ]", exitCode))
 	c.t.Logf("logbraid errors:\n%s", out)
 	if !want.MatchString(out) {
 		c.t.Errorf("no error matches %s", want)
@@ -78,7 +81,7 @@ func TestCrashNamesTrialAndHost(t *testing.T) {
 		}
 		crashed := c.node2.awaitEntry("step done")
 		c.checkComplete(3)
-		c.checkNamed(crashed)
+		c.checkNamed(crashed, 0)
 	}
 	eachLanguage(t, func(t *testing.T, c *cluster) { crash(t, c, launcher(t, "Slurm")) })
 	t.Run("Python without exec", func(t *testing.T) {
@@ -95,7 +98,7 @@ func TestHangNamesTrialAndHost(t *testing.T) {
 		c.node2.run(fmt.Sprint("kill -ABRT ", hanging.PID))
 		job.Wait()
 		c.checkComplete(3)
-		c.checkNamed(hanging)
+		c.checkNamed(hanging, 0)
 	})
 }
 
@@ -107,7 +110,7 @@ func TestScancelNamesTrialAndHost(t *testing.T) {
 		c.node1.run("scancel --user ada")
 		c.node1.await("squeue --noheader", `^$`)
 		c.checkComplete(3)
-		c.checkNamed(hanging)
+		c.checkNamed(hanging, 0)
 	})
 }
 
@@ -138,7 +141,7 @@ func TestKilledStepNamesTrialAndHost(t *testing.T) {
 		c.node2.awaitNoTask()
 		c.node1.run(c.recipe(shown(t, "logbraid drain").Script()))
 		c.checkLedger(c.home("logs"), 3)
-		c.checkNamed(hanging)
+		c.checkNamed(hanging, 3)
 	})
 }
 
@@ -168,7 +171,7 @@ func TestLostNodeNamesTrialAndHost(t *testing.T) {
 		// The buffers in the shared home are node2's until their lease has expired.
 		c.node1.await(drain+"sleep 5; find "+defaultBufferDir+" -name '*.ring' | wc -l", `\n0$`)
 		c.checkLedger(c.home("logs"), 3)
-		c.checkNamed(lost)
+		c.checkNamed(lost, 3)
 	})
 }
 
@@ -180,6 +183,6 @@ func TestRebootedNodeNamesTrialAndHost(t *testing.T) {
 		c.node2.boot()
 		c.node1.run(c.recipe(replace(t, shown(t, "logbraid drain").Script(), defaultBufferDir, localDisk)))
 		c.checkLedger(c.home("logs"), 3)
-		c.checkNamed(lost)
+		c.checkNamed(lost, 3)
 	})
 }
