@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -42,7 +43,7 @@ type pipedRead struct {
 }
 
 func newPipedRead(t *testing.T, dir, args string) *pipedRead {
-	r := &pipedRead{Cmd: exec.CommandContext(testutil.Context(t), testutil.Value(os.Executable()), strings.Fields(args)...)}
+	r := &pipedRead{Cmd: exec.CommandContext(t.Context(), testutil.Value(os.Executable()), strings.Fields(args)...)}
 	r.Dir = dir
 	r.Env = append(os.Environ(), asProgram+"=1")
 	r.Stderr = &r.stderr
@@ -50,8 +51,14 @@ func newPipedRead(t *testing.T, dir, args string) *pipedRead {
 	return r
 }
 
+// watchdog kills a command that hangs. Each wait has its own, since a test may start many commands before it waits for the first.
+func (r *pipedRead) watchdog() *time.Timer {
+	return time.AfterFunc(testutil.Timeout, func() { _ = r.Process.Kill() })
+}
+
 func (r *pipedRead) startPrinting(t *testing.T) {
 	testutil.Must(t, r.Start())
+	defer r.watchdog().Stop()
 	if _, err := bufio.NewReader(r.stdout).ReadByte(); err != nil {
 		t.Fatalf("%q printed nothing: %v, %s", r.Args[1:], r.Wait(), &r.stderr)
 	}
@@ -59,6 +66,7 @@ func (r *pipedRead) startPrinting(t *testing.T) {
 
 // expectEnd waits for the command, which has got sig.
 func (r *pipedRead) expectEnd(t *testing.T, sig syscall.Signal, fails bool) {
+	defer r.watchdog().Stop()
 	err := r.Wait()
 	status := r.ProcessState.Sys().(syscall.WaitStatus)
 	reported := r.Stderr == r.Stdout || strings.Contains(r.stderr.String(), "interrupted before the end of the log")
