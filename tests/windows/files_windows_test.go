@@ -124,7 +124,7 @@ func TestRotationWithFileHeldOpen(t *testing.T) {
 func TestTornLastLine(t *testing.T) {
 	dir := workDir(t)
 	testutil.Must(t, os.Mkdir(filepath.Join(dir, "logs"), 0o700))
-	testutil.WriteFile(t, filepath.Join(dir, "logs", "app.log"), "whole\ntor")
+	testutil.WriteFile(t, filepath.Join(dir, "logs", "app.log"), "whole\ntor\x00\x00") // as after a power loss
 	m := startMaster(t, dir, "LOGBRAID_HANDLERS=file://logs/app.log")
 	startWorker(m, 1).expectExit(0)
 	m.close()
