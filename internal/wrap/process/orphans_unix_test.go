@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,6 +28,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/authority"
 	"github.com/logbraid/logbraid/tests/lib/delay"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
@@ -186,9 +186,7 @@ func TestSilentGrandchildHidesNoLoss(t *testing.T) {
 
 // A script under flock(1) closes the lock's descriptor for its daemon, and cannot close the relay's.
 func TestRelayOfGrandchildHoldsNoInheritedDescriptor(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("needs /proc")
-	}
+	needs.Linux(t, "/proc")
 	dir := t.TempDir()
 	lock := testutil.Value(os.Create(filepath.Join(t.TempDir(), "lock")))
 	defer lock.Close()
