@@ -154,7 +154,9 @@ func TestSignalWhileReadingAPipe(t *testing.T) {
 			stdin := testutil.Value(r.StdinPipe())
 			testutil.Must(t, r.Start())
 			go io.Copy(io.Discard, r.stdout)
+			watchdog := r.watchdog()
 			testutil.Value(io.WriteString(stdin, manyErrors(false))) // returns only when the command is reading
+			watchdog.Stop()
 			testutil.Must(t, r.Process.Signal(sig))
 			r.expectEnd(t, sig, fails)
 		}
