@@ -8,6 +8,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -28,8 +29,10 @@ func (c *cluster) checkBlamed(entries ...entry) {
 	}
 	got := map[blame]bool{}
 	for _, r := range readLines[record](c.t, c.home("logs/app.jsonl")) {
-		isPanic := r.Logger == "stderr" && slices.ContainsFunc(entries, func(e entry) bool { return e.Trial == r.Trial })
-		if r.Trial != 0 && r.Logger != "task" && !isPanic { // a panic has no host; the record of the death that follows has it
+		if strings.HasPrefix(r.Msg, "panic: ") && slices.ContainsFunc(entries, func(e entry) bool { return e.Trial == r.Trial }) {
+			continue // a panic has no host; the record of the death that follows has it
+		}
+		if r.Trial != 0 && r.Logger != "task" {
 			got[blame{r.Trial, r.Host}] = true
 		}
 	}
@@ -39,7 +42,7 @@ func (c *cluster) checkBlamed(entries ...entry) {
 }
 
 // checkNamed is checkBlamed for one entry, whose trial and host "logbraid errors" must show too.
-// That exits with 3 if records may be missing.
+// That command must end with exitCode, which is 3 if records may be missing.
 func (c *cluster) checkNamed(e entry, exitCode int) {
 	c.t.Helper()
 	c.checkBlamed(e)
