@@ -60,7 +60,9 @@ func runPausedProgram() {
 }
 
 func leaveMark(name string) {
-	if err := errors.Join(os.WriteFile(name+".new", []byte(strconv.Itoa(os.Getpid())), 0o600), os.Rename(name+".new", name)); err != nil {
+	pid := strconv.Itoa(os.Getpid())
+	temp := name + "." + pid // both workers may leave the mark close-failed
+	if err := errors.Join(os.WriteFile(temp, []byte(pid), 0o600), os.Rename(temp, name)); err != nil {
 		panic(err)
 	}
 }
