@@ -82,7 +82,7 @@ func (m *member) start() {
 	ctx, cancel := context.WithTimeout(m.w.Context(), 2*time.Minute)
 	defer cancel()
 	var err error
-	m.Collector, err = collector.Start(ctx, cfg)
+	m.Collector, err = startAfterDisconnects(ctx, cfg)
 	testutil.Must(m.w, err)
 }
 

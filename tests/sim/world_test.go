@@ -230,8 +230,15 @@ func (w *world) startCollector() {
 	ctx, cancel := context.WithTimeout(w.Context(), 2*time.Minute)
 	defer cancel()
 	var err error
-	w.collector, err = collector.Start(ctx, cfg)
+	w.collector, err = startAfterDisconnects(ctx, cfg)
 	testutil.Must(w, err)
+}
+
+// startAfterDisconnects starts a collector once the server has handled each disconnect that has reached it. Until then it
+// keeps the subscriptions of the previous collector, and the next one would wait two seconds for a reply from them.
+func startAfterDisconnects(ctx context.Context, cfg collector.Config) (*collector.Collector, error) {
+	synctest.Wait()
+	return collector.Start(ctx, cfg)
 }
 
 func (w *world) stopCollector() {
