@@ -65,6 +65,19 @@ func shuffleGoroutines(random *rand.Rand, dump string, fixed int) string {
 	return strings.Join(all, "\n\ngoroutine ") + "\n"
 }
 
+// isConclusive reports whether the dump after a signal shows that the program is in the function. That is a matter of chance:
+// the signal may arrive while a stack cannot be unwound, or while one of the runtime's own goroutines is running.
+func isConclusive(dump, function string) bool {
+	call := "main." + function + "("
+	for goroutine := range strings.SplitSeq(dump, "\n\ngoroutine ") {
+		header, frames, _ := strings.Cut(goroutine, "\n")
+		if strings.Contains(header, "[running") && !strings.Contains(frames, call) {
+			return false
+		}
+	}
+	return strings.Contains(dump, call)
+}
+
 func TestGoCrashesAreGroupedByApplicationFrame(t *testing.T) {
 	program, random := buildCrasher(t), rand.New(rand.NewPCG(1, 2))
 	for _, tc := range []struct {
@@ -90,8 +103,7 @@ func TestGoCrashesAreGroupedByApplicationFrame(t *testing.T) {
 				groups, want := NewSet(record.Warn), "main."+function+" (main.go)"
 				for round := range 3 {
 					dump := program.dump(t, how, sig, round)
-					unwound := strings.Contains(dump, "main."+function+"(") && !strings.Contains(dump, "stack unavailable")
-					if function == "" || sig != nil && !unwound {
+					if function == "" || sig != nil && !isConclusive(dump, function) {
 						want = ""
 					}
 					addOutput(t, groups, dump)
