@@ -20,13 +20,14 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// manyErrors returns records whose output, as lines, rows or groups, is several times what a pipe holds.
+// manyErrors returns records whose output, as lines, rows or groups, is several times what a pipe holds. Each message is one long
+// word: with many words, grouping them takes over 30 s of CPU time under the race detector.
 func manyErrors(native bool) string {
 	var b strings.Builder
 	for n := range 600 {
 		word := fmt.Sprintf("x%c%c%c", 'g'+n/100, 'g'+n/10%10, 'g'+n%10)
 		fmt.Fprintf(&b, `{"time":"2020-11-21T10:00:00.000000000Z","level":"error","logger":%q,"msg":%q,"n":%d`,
-			word, strings.Repeat(word+" ", 100), n)
+			word, strings.Repeat(word, 125), n)
 		if native {
 			fmt.Fprintf(&b, `,"app":"etl","worker":"w","run":"AAAAAAAAAA","seq":%d`, n+1)
 		}
