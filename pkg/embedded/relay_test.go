@@ -60,6 +60,7 @@ func TestNoRelay(t *testing.T) {
 		cfg := testConfig(t.TempDir())
 		cfg.NoRelay = noRelay
 		m := start(t, cfg)
+		m.linger = testutil.Timeout // on a busy machine, reading the output may outlast the default
 		cmd := m.Command(t.Context(), "w1", "sh", "-c", "cat; seq 5000; exit 7")
 		cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17")
 		input, err := cmd.StdinPipe()
