@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// manyErrors returns records whose output, as lines, rows or groups, is several times what a pipe holds. Each message is one long
+// manyErrors returns records whose output, as lines, rows or groups, is more than a pipe holds. Each message is one long
 // word: with many words, grouping them takes over 30 s of CPU time under the race detector.
 func manyErrors(native bool) string {
 	var b strings.Builder
